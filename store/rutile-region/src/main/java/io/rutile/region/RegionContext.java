@@ -22,8 +22,8 @@ public record RegionContext(Context proto, long term, long deadlineNanos) {
 
   /** A context that expires after the request's maximum execution duration, counted from now. */
   public static RegionContext withDeadline(Context proto, Clock clock) {
-    long asked = proto.getMaxExecutionDurationMs();
-    long millis = asked <= 0 ? MAX_DURATION_MILLIS : Math.min(asked, MAX_DURATION_MILLIS);
+    long requested = proto.getMaxExecutionDurationMs();
+    long millis = requested <= 0 ? MAX_DURATION_MILLIS : Math.min(requested, MAX_DURATION_MILLIS);
     return new RegionContext(
         proto, proto.getTerm(), clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(millis));
   }

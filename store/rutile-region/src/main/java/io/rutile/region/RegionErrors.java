@@ -48,26 +48,26 @@ public final class RegionErrors {
             + (leader == null
                 ? ", leader may None"
                 : ", leader may Some(" + describe(leader) + ")");
-    return elsewhere("NotLeader", Error.newBuilder().setNotLeader(detail), text);
+    return retryElsewhere("NotLeader", Error.newBuilder().setNotLeader(detail), text);
   }
 
   /** NotLeader without a hint, on which every client tries another peer after a short backoff. */
   public static RegionErrorException corruptReplica(long regionId, String cause) {
-    return elsewhere(
+    return retryElsewhere(
         "NotLeader",
         Error.newBuilder().setNotLeader(NotLeader.newBuilder().setRegionId(regionId)),
         "the replica of region " + regionId + " on this store is corrupt: " + cause);
   }
 
   public static RegionErrorException regionNotFound(long regionId) {
-    return elsewhere(
+    return retryElsewhere(
         "RegionNotFound",
         Error.newBuilder().setRegionNotFound(RegionNotFound.newBuilder().setRegionId(regionId)),
         "region " + regionId + " not found");
   }
 
   public static RegionErrorException regionNotInitialized(long regionId) {
-    return later(
+    return retryLater(
         "RegionNotInitialized",
         Error.newBuilder()
             .setRegionNotInitialized(RegionNotInitialized.newBuilder().setRegionId(regionId)),
@@ -76,7 +76,7 @@ public final class RegionErrors {
 
   public static RegionErrorException keyNotInRegion(
       byte[] key, long regionId, byte[] start, byte[] end) {
-    return elsewhere(
+    return retryElsewhere(
         "KeyNotInRegion",
         Error.newBuilder()
             .setKeyNotInRegion(
@@ -97,7 +97,7 @@ public final class RegionErrors {
 
   /** {@code current} lists this region first, then the regions that were split from it. */
   public static RegionErrorException epochNotMatch(String text, List<Region> current) {
-    return elsewhere(
+    return retryElsewhere(
         "EpochNotMatch",
         Error.newBuilder()
             .setEpochNotMatch(EpochNotMatch.newBuilder().addAllCurrentRegions(current)),
@@ -109,7 +109,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException serverIsBusy(ServerIsBusy detail) {
-    return later(
+    return retryLater(
         "ServerIsBusy",
         Error.newBuilder().setServerIsBusy(detail),
         "server is busy: " + detail.getReason());
@@ -120,14 +120,14 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException staleCommand() {
-    return later(
+    return retryLater(
         "StaleCommand",
         Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance()),
         "stale command");
   }
 
   public static RegionErrorException storeNotMatch(long requested, long actual) {
-    return elsewhere(
+    return retryElsewhere(
         "StoreNotMatch",
         Error.newBuilder()
             .setStoreNotMatch(
@@ -136,7 +136,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException mismatchPeerId(long requested, long actual) {
-    return elsewhere(
+    return retryElsewhere(
         "MismatchPeerId",
         Error.newBuilder()
             .setMismatchPeerId(
@@ -166,7 +166,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException readIndexNotReady(long regionId, String reason) {
-    return later(
+    return retryLater(
         "ReadIndexNotReady",
         Error.newBuilder()
             .setReadIndexNotReady(
@@ -175,7 +175,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException proposalInMergingMode(long regionId) {
-    return later(
+    return retryLater(
         "ProposalInMergingMode",
         Error.newBuilder()
             .setProposalInMergingMode(ProposalInMergingMode.newBuilder().setRegionId(regionId)),
@@ -183,7 +183,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException dataIsNotReady(long regionId, long peerId, long safeTs) {
-    return elsewhere(
+    return retryElsewhere(
         "DataIsNotReady",
         Error.newBuilder()
             .setDataIsNotReady(
@@ -200,7 +200,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException diskFull(List<Long> storeIds, String reason) {
-    return later(
+    return retryLater(
         "DiskFull",
         Error.newBuilder()
             .setDiskFull(DiskFull.newBuilder().addAllStoreId(storeIds).setReason(reason)),
@@ -208,7 +208,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException recoveryInProgress(long regionId) {
-    return later(
+    return retryLater(
         "RecoveryInProgress",
         Error.newBuilder()
             .setRecoveryInProgress(RecoveryInProgress.newBuilder().setRegionId(regionId)),
@@ -216,7 +216,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException flashbackInProgress(long regionId, long startTs) {
-    return later(
+    return retryLater(
         "FlashbackInProgress",
         Error.newBuilder()
             .setFlashbackInProgress(
@@ -230,7 +230,7 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException flashbackNotPrepared(long regionId) {
-    return later(
+    return retryLater(
         "FlashbackNotPrepared",
         Error.newBuilder()
             .setFlashbackNotPrepared(FlashbackNotPrepared.newBuilder().setRegionId(regionId)),
@@ -241,14 +241,14 @@ public final class RegionErrors {
     BucketVersionNotMatch.Builder detail =
         BucketVersionNotMatch.newBuilder().setVersion(current.version());
     current.bounds().forEach(bound -> detail.addKeys(UnsafeByteOperations.unsafeWrap(bound)));
-    return elsewhere(
+    return retryElsewhere(
         "BucketVersionNotMatch",
         Error.newBuilder().setBucketVersionNotMatch(detail),
         "bucket version not match, current version " + current.version());
   }
 
   public static RegionErrorException undeterminedResult(String text) {
-    return later(
+    return retryLater(
         "UndeterminedResult",
         Error.newBuilder().setUndeterminedResult(UndeterminedResult.newBuilder().setMessage(text)),
         text);
@@ -267,12 +267,13 @@ public final class RegionErrors {
     return new RegionErrorException(code, category, Error.newBuilder().setMessage(text).build());
   }
 
-  private static RegionErrorException elsewhere(String name, Error.Builder error, String text) {
+  private static RegionErrorException retryElsewhere(
+      String name, Error.Builder error, String text) {
     return new RegionErrorException(
         "KV:Raftstore:" + name, ErrorCategory.RETRY_ELSEWHERE, error.setMessage(text).build());
   }
 
-  private static RegionErrorException later(String name, Error.Builder error, String text) {
+  private static RegionErrorException retryLater(String name, Error.Builder error, String text) {
     return new RegionErrorException(
         "KV:Raftstore:" + name, ErrorCategory.RETRY_LATER, error.setMessage(text).build());
   }

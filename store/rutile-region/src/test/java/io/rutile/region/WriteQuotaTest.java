@@ -18,7 +18,7 @@ class WriteQuotaTest {
   private final WriteQuota quota = new WriteQuota(new Recording(), clock, clock);
 
   @Test
-  void whoWritesFasterWaitsButNoLongerThanTheLongestDelay() {
+  void writesAboveTheLimitWaitUpToTheMaximumDelay() {
     quota.setLimit(1000, TimeUnit.MILLISECONDS.toNanos(500));
     write(100); // 100 ms of the quota
     write(400); // proposed at 100 ms

@@ -31,8 +31,8 @@ final class LocalReads {
   }
 
   @Nullable RowCacheReader rowCacheReader(RegionContext context) {
-    CachedRows kept = rows;
-    if (kept == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
+    CachedRows cache = rows;
+    if (cache == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
       return null;
     }
     RegionHandle handle = store.directory().handle(context.regionId());
@@ -45,7 +45,7 @@ final class LocalReads {
       return null;
     }
     return new RegionRowCacheReader(
-        kept,
+        cache,
         handle,
         view,
         () -> {

@@ -209,9 +209,10 @@ final class MultiRaftStore implements Store {
       return CompletableFuture.failedFuture(RegionErrors.regionNotFound(context.regionId()));
     }
     ReadView view = handle.view();
-    RegionErrorException outside = view == null ? null : outside(view, context, data.modifies());
-    if (outside != null) {
-      return CompletableFuture.failedFuture(outside);
+    RegionErrorException outOfRangeError =
+        view == null ? null : outOfRangeError(view, context, data.modifies());
+    if (outOfRangeError != null) {
+      return CompletableFuture.failedFuture(outOfRangeError);
     }
     CompletableFuture<Applied> done = new CompletableFuture<>();
     Mailbox<StoreCommand> loop = agents.loop(handle);
@@ -276,7 +277,7 @@ final class MultiRaftStore implements Store {
    * The error for a key outside the region. Null if there is none, or if the request's epoch
    * differs.
    */
-  private static @Nullable RegionErrorException outside(
+  private static @Nullable RegionErrorException outOfRangeError(
       ReadView view, RegionContext context, List<Modify> modifies) {
     RegionImage image = view.image();
     if (context.proto().getRegionEpoch().getVersion() != image.version()) {
@@ -333,7 +334,7 @@ final class MultiRaftStore implements Store {
     if (!messages.isEmpty()) {
       agents.onHeardFrom(messages.getFirst().getFromPeer().getStoreId());
     }
-    Map<Mailbox<StoreCommand>, List<RaftMessage>> shares = new IdentityHashMap<>();
+    Map<Mailbox<StoreCommand>, List<RaftMessage>> byLoop = new IdentityHashMap<>();
     for (RaftMessage message : messages) {
       if (message.getToPeer().getStoreId() != store.storeId()
           || message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
@@ -342,12 +343,12 @@ final class MultiRaftStore implements Store {
       if (overflows(message)) {
         store.metrics().loops().dropped("mailbox_full");
       } else {
-        shares
+        byLoop
             .computeIfAbsent(agents.loopOf(message.getRegionId()), loop -> new ArrayList<>())
             .add(message);
       }
     }
-    shares.forEach(this::deliver);
+    byLoop.forEach(this::deliver);
   }
 
   /**
@@ -385,9 +386,9 @@ final class MultiRaftStore implements Store {
 
   @Override
   public SnapshotSink receiveSnapshot(RaftMessage head) {
-    long asked = head.getToPeer().getStoreId();
-    if (asked != store.storeId()) {
-      throw RegionErrors.storeNotMatch(asked, store.storeId());
+    long requested = head.getToPeer().getStoreId();
+    if (requested != store.storeId()) {
+      throw RegionErrors.storeNotMatch(requested, store.storeId());
     }
     return store
         .snapshotRegistry()

@@ -12,7 +12,7 @@ import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.PeerLoader;
 import io.rutile.store.loop.PeerRemoval;
 import io.rutile.store.loop.StoreAgents;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import io.rutile.store.peer.api.LogBacklog;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.RegionDirectory;
@@ -80,24 +80,24 @@ public record StoreAssembly(
             options.seed(),
             workers,
             options.imports());
-    PeerLoader starts = new PeerLoader(storeId, options.engine(), options.raftLog(), directory);
+    PeerLoader loader = new PeerLoader(storeId, options.engine(), options.raftLog(), directory);
     Remnants.reconcile(options.engine());
     PeerRemoval.finishInterrupted(options.engine(), storeId);
     new SnapshotRecovery(options).run();
     StoreAgents agents =
         new StoreAgents(
             context,
-            starts,
+            loader,
             options.transport(),
             options.metrics(),
             options.fatal(),
             options.rebuildObstacle());
-    for (RegionLocalState state : starts.stored()) {
+    for (RegionLocalState state : loader.stored()) {
       agents.load(state);
     }
     agents.restoreQuarantine();
     agents.onReplication(
-        new PdAnswers(options.clock())
+        new BlockingPdCalls(options.clock())
             .await(() -> options.pd().putStore(options.meta().toBuilder().setId(storeId).build())));
     options.pd().onReconnected(agents::reportAgain);
     options.pd().onRegionOrders(agents::onOrder);

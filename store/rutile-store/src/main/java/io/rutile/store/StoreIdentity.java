@@ -8,7 +8,7 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.raftserverpb.StoreIdent;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
@@ -27,13 +27,13 @@ public final class StoreIdentity {
   private final StoreOptions options;
   private final KvEngine engine;
   private final PdGateway pd;
-  private final PdAnswers answers;
+  private final BlockingPdCalls answers;
 
   StoreIdentity(StoreOptions options) {
     this.options = options;
     this.engine = options.engine();
     this.pd = options.pd();
-    this.answers = new PdAnswers(options.clock());
+    this.answers = new BlockingPdCalls(options.clock());
   }
 
   /** Returns this store's ID, once the cluster is bootstrapped. */
@@ -77,10 +77,10 @@ public final class StoreIdentity {
     }
     Region first = prepared;
     io.rutile.proto.metapb.Store self = options.meta().toBuilder().setId(storeId).build();
-    boolean mine =
+    boolean accepted =
         answers.await(() -> pd.bootstrap(self, first))
             || answers.await(() -> pd.regionById(first.getId())).isPresent();
-    settle(first, mine);
+    finishBootstrap(first, accepted);
   }
 
   private void refuseTombstone(long storeId) {
@@ -107,10 +107,10 @@ public final class StoreIdentity {
     }
   }
 
-  private void settle(Region region, boolean mine) {
+  private void finishBootstrap(Region region, boolean accepted) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.delete(Cf.RAFT, LocalKeys.prepareBootstrap());
-      if (!mine) {
+      if (!accepted) {
         batch.delete(Cf.RAFT, LocalKeys.regionState(region.getId()));
         batch.delete(Cf.RAFT, LocalKeys.applyState(region.getId()));
       }

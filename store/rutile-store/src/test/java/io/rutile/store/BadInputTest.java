@@ -61,7 +61,7 @@ class BadInputTest {
   }
 
   @Test
-  void aLogThatLostAppliedEntriesStopsTheStoreWithTheRegionsState() {
+  void aLogThatLostAppliedEntriesPreventsStartup() {
     try (SimCluster cluster = cluster(1)) {
       SimClient client = new SimClient(cluster);
       for (int i = 0; i < 20; i++) {
@@ -80,11 +80,11 @@ class BadInputTest {
   }
 
   @Test
-  void aDamagedSnapshotIsNotTakenAndASoundOneAfterwardsIs() {
+  void aCorruptSnapshotIsRejectedAndItsRetryIsInstalled() {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      cluster.network().damageSnapshots(true);
+      cluster.network().corruptSnapshots(true);
       Peer learner =
           Peer.newBuilder()
               .setId(cluster.pd().allocId())
@@ -104,7 +104,7 @@ class BadInputTest {
       assertThat(where(cluster, "a").getPendingPeersCount()).isEqualTo(1);
       assertThat(cluster.store(1).regions()).isEmpty();
       assertThat(cluster.store(1).failure()).isEmpty();
-      cluster.network().damageSnapshots(false);
+      cluster.network().corruptSnapshots(false);
       assertThat(
               cluster.runUntil(() -> where(cluster, "a").getPendingPeersCount() == 0, 60 * SECOND))
           .as("the snapshot comes again")
@@ -196,7 +196,7 @@ class BadInputTest {
   }
 
   @Test
-  void aBrokenInvariantIsToldWithItsRegion() {
+  void aBrokenInvariantNamesItsRegion() {
     try (SimCluster cluster = cluster(2)) {
       new SimClient(cluster).put("a", "1");
       Region known = where(cluster, "a").getRegion();

@@ -44,14 +44,14 @@ class BucketsTest {
 
   private static Buckets reported(SimCluster cluster, String key, long above) {
     long region = where(cluster, key).getRegion().getId();
-    boolean come =
+    boolean arrived =
         cluster.runUntil(
             () -> {
               Buckets found = cluster.pd().buckets(region);
               return found != null && found.getKeysCount() > 2 && found.getVersion() > above;
             },
             120 * SECOND);
-    assertThat(come).as("buckets of region %d are reported", region).isTrue();
+    assertThat(arrived).as("buckets of region %d are reported", region).isTrue();
     Buckets found = cluster.pd().buckets(region);
     assertThat(found).isNotNull();
     return found;
@@ -68,7 +68,7 @@ class BucketsTest {
   }
 
   @Test
-  void theyFollowTheRegionAndCountWhatHappensInThem() {
+  void bucketsFollowSplitsAndCountReadsAndWrites() {
     try (SimCluster cluster = cluster(true)) {
       SimClient client = filled(cluster);
       Buckets first = reported(cluster, key(0), 0);
@@ -111,7 +111,7 @@ class BucketsTest {
   }
 
   @Test
-  void thereAreNoneUnlessTheyAreWanted() {
+  void noBucketsAreReportedWhenDisabled() {
     try (SimCluster cluster = cluster(false)) {
       filled(cluster);
       cluster.runNanos(60 * SECOND);

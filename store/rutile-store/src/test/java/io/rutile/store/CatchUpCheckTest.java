@@ -43,7 +43,7 @@ class CatchUpCheckTest {
   }
 
   @Test
-  void notWhileTheOthersCannotReachIt() {
+  void isNotCaughtUpWhileUnreachable() {
     cluster.stop(follower);
     client.put("a", "2");
     for (int other : new int[] {leader, (leader + 2) % 3}) {
@@ -56,22 +56,22 @@ class CatchUpCheckTest {
   }
 
   @Test
-  void notWhileItNeedsASnapshot() {
+  void isNotCaughtUpWhileItNeedsASnapshot() {
     cluster.stop(follower);
     for (int i = 0; i < 200; i++) {
       client.put("a", "v" + i);
     }
     cluster.runNanos(30 * SECOND);
-    cluster.network().damageSnapshots(true);
+    cluster.network().corruptSnapshots(true);
     CatchUpCheck check = restart(follower);
     assertThat(catchesUp(check, 20)).isFalse();
     assertThat(region(follower).leader()).isNotNull();
-    cluster.network().damageSnapshots(false);
+    cluster.network().corruptSnapshots(false);
     assertHasEverything(check);
   }
 
   @Test
-  void promptlyIfItsRegionHibernates() {
+  void catchesUpPromptlyIfItsRegionHibernates() {
     assertThat(cluster.runUntil(() -> region(leader).hibernating(), 60 * SECOND)).isTrue();
     cluster.stop(follower);
     cluster.runNanos(2 * SECOND);
@@ -79,7 +79,7 @@ class CatchUpCheckTest {
   }
 
   @Test
-  void notWhileItsHibernatingLeaderCannotHearIt() {
+  void isNotCaughtUpWhileItCannotReachItsHibernatingLeader() {
     assertThat(cluster.runUntil(() -> region(leader).hibernating(), 60 * SECOND)).isTrue();
     cluster.stop(follower);
     cluster.network().cutRaft(cluster.storeId(follower), cluster.storeId(leader));
@@ -90,7 +90,7 @@ class CatchUpCheckTest {
   }
 
   @Test
-  void notWhilePdIsStillAddingReplicas() {
+  void isNotCaughtUpWhilePdIsAddingReplicas() {
     cluster.stop(follower);
     CatchUpCheck check = restart(follower);
     for (int left = 2; left > 0; left--) {
@@ -106,7 +106,7 @@ class CatchUpCheckTest {
   }
 
   @Test
-  void notWhileItHasCorruptDataNorByAnEarlierCheckAfterwards() {
+  void corruptionPreventsCatchUpAndInvalidatesEarlierChecks() {
     CatchUpCheck before = check(follower);
     assertThat(catchesUp(before, 60)).isTrue();
     var range = new KeyRange(SimClient.bytes("za"), SimClient.bytes("zb"));

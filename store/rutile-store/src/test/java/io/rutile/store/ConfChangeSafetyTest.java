@@ -85,7 +85,7 @@ class ConfChangeSafetyTest {
   }
 
   @Test
-  void theFreeSpaceOfADeadVoterDoesNotKeepIt() {
+  void aDeadVoterIsRemovedEvenIfAnotherIsShortOfSpace() {
     cluster.runNanos(60 * SECOND);
     cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
     cluster.crash(LEAVING);
@@ -96,7 +96,7 @@ class ConfChangeSafetyTest {
   }
 
   @Test
-  void theFreeSpaceOfAVoterThatAnswersLastKeepsIt() {
+  void aSlowVoterStaysIfAnotherIsShortOfSpace() {
     cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
     cluster.pause(LEAVING);
 

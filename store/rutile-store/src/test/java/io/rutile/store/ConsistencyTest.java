@@ -40,7 +40,7 @@ class ConsistencyTest {
   }
 
   /** Changes a value on one store, bypassing Raft. */
-  private static void damage(SimCluster cluster, int index, String key, String value) {
+  private static void corrupt(SimCluster cluster, int index, String key, String value) {
     try (WriteBatch batch = cluster.engine(index).newWriteBatch()) {
       batch.put(Cf.DEFAULT, SimClient.bytes("z" + key), SimClient.bytes(value));
       cluster.engine(index).write(batch, true);
@@ -60,7 +60,7 @@ class ConsistencyTest {
   @ValueSource(ints = {0, 2})
   void theReplicaThatDiffersFromTheMajorityIsReportedEvenIfItLeads(int wrong) {
     try (SimCluster cluster = replicated(71)) {
-      damage(cluster, wrong, "a", "wrong");
+      corrupt(cluster, wrong, "a", "wrong");
 
       assertThat(cluster.runUntil(check(cluster, "a")::isDone, 5 * SECOND)).isTrue();
       cluster.runNanos(20 * SECOND);
@@ -75,7 +75,7 @@ class ConsistencyTest {
   @Test
   void aVerdictFollowsASplitAndOutlivesARestartButNotItsPeer() throws IOException {
     try (SimCluster cluster = replicated(77)) {
-      damage(cluster, 2, "a", "wrong");
+      corrupt(cluster, 2, "a", "wrong");
       var _ = check(cluster, "a");
       assertThat(cluster.runUntil(() -> !reportingStores(cluster).isEmpty(), 90 * SECOND)).isTrue();
       split(cluster, "m");
@@ -104,15 +104,15 @@ class ConsistencyTest {
   }
 
   @Test
-  void aDifferenceThatPassesCostsNoReplica() {
+  void aTransientDifferenceCostsNoReplica() {
     try (SimCluster cluster = replicated(74)) {
-      damage(cluster, 2, "a", "2");
+      corrupt(cluster, 2, "a", "2");
       var _ = check(cluster, "a");
       cluster.runNanos(5 * SECOND);
       assertThat(cluster.store(2).quarantine().differences()).isOne();
 
-      damage(cluster, 0, "a", "2");
-      damage(cluster, 1, "a", "2");
+      corrupt(cluster, 0, "a", "2");
+      corrupt(cluster, 1, "a", "2");
       cluster.runNanos(200 * SECOND);
 
       assertThat(reportingStores(cluster)).isEmpty();
@@ -125,7 +125,7 @@ class ConsistencyTest {
       cluster.allowDifferentReplicas();
       new SimClient(cluster).put("a", "1");
       ReplicationTest.replicate(cluster, "a");
-      damage(cluster, 2, "dropped", "row");
+      corrupt(cluster, 2, "dropped", "row");
       var _ = check(cluster, "a");
       cluster.runNanos(660 * SECOND);
       var _ = check(cluster, "a");
@@ -138,8 +138,8 @@ class ConsistencyTest {
   @Test
   void withoutAMajorityNoReplicaIsReported() {
     try (SimCluster cluster = replicated(75)) {
-      damage(cluster, 1, "a", "2");
-      damage(cluster, 2, "a", "3");
+      corrupt(cluster, 1, "a", "2");
+      corrupt(cluster, 2, "a", "3");
       var _ = check(cluster, "a");
 
       cluster.runNanos(200 * SECOND);
@@ -165,14 +165,14 @@ class ConsistencyTest {
   }
 
   @Test
-  void withAnIntervalTheStoreLooksByItself() {
+  void checksRunPeriodicallyWhenAnIntervalIsSet() {
     try (SimCluster cluster = cluster(72, Duration.ofSeconds(5))) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
       split(cluster, "m");
       cluster.runNanos(30 * SECOND);
-      damage(cluster, 1, "n", "wrong");
+      corrupt(cluster, 1, "n", "wrong");
       assertThatThrownBy(() -> cluster.runNanos(60 * SECOND))
           .isInstanceOf(CorruptionException.class)
           .hasMessageContaining("consistency check failed, replicas differ");
@@ -180,7 +180,7 @@ class ConsistencyTest {
   }
 
   @Test
-  void onlyALeaderHasItsRegionCompared() {
+  void onlyALeaderCanStartACheck() {
     try (SimCluster cluster = cluster(73, Duration.ZERO)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -198,7 +198,7 @@ class ConsistencyTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void equalReplicasNeverDifferWhateverIsUnderWay(long seed) {
+  void equalReplicasNeverDifferUnderWritesSplitsAndCrashes(long seed) {
     try (SimCluster cluster = cluster(seed, Duration.ofSeconds(1))) {
       SimClient client = new SimClient(cluster);
       SplittableRandom random = new SplittableRandom(seed);

@@ -240,7 +240,7 @@ class CorruptionTest {
   }
 
   @Test
-  void aSurvivorWithUnreadableRecordsSaysSoAndKeepsRunning() {
+  void aSurvivorReportsUnreadableRecordsAndKeepsRunning() {
     start(3, true);
     cluster.pd().keepRemnants(true);
 
@@ -378,7 +378,7 @@ class CorruptionTest {
   }
 
   @Test
-  void scrubsRunByThemselvesAtTheirIntervalAndResumeAfterARestart() {
+  void scrubsRunPeriodicallyAndResumeAfterARestart() {
     config = config.with("raftstore.scrub-interval", Duration.ofMinutes(5));
     start(1, false);
     assertThat(cluster.runUntil(() -> scrub().regions() == 2, 300 * SECOND)).isTrue();

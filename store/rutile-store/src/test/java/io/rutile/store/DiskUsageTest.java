@@ -35,7 +35,7 @@ class DiskUsageTest {
   }
 
   @Test
-  void writesAreRefusedWhileAMajorityHasNoRoomAndReadsGoOn() {
+  void writesFailButReadsSucceedWhileAMajorityIsShortOfSpace() {
     SimClient[] client = new SimClient[1];
     try (SimCluster cluster = replicated(61, client)) {
       int leader = leader(cluster);
@@ -116,7 +116,7 @@ class DiskUsageTest {
   }
 
   @Test
-  void aLeaderWithoutRoomHandsOverSoThatWritesGoOn() {
+  void aLeaderWithAFullDiskTransfersLeadership() {
     SimClient[] client = new SimClient[1];
     try (SimCluster cluster = replicated(62, client)) {
       int leader = leader(cluster);

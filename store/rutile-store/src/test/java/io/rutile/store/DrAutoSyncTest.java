@@ -72,10 +72,10 @@ class DrAutoSyncTest {
   }
 
   /** Sends a DR state to all stores, and waits until they report it. */
-  private static void enter(SimCluster cluster, DRAutoSyncState state, long id, int... alone) {
+  private static void enter(SimCluster cluster, DRAutoSyncState state, long id, int... available) {
     DRAutoSync.Builder sync =
         DRAutoSync.newBuilder().setLabelKey("zone").setState(state).setStateId(id);
-    for (int index : alone) {
+    for (int index : available) {
       sync.addAvailableStores(cluster.storeId(index));
     }
     cluster
@@ -89,8 +89,11 @@ class DrAutoSyncTest {
             cluster.runUntil(
                 () -> {
                   for (int i = 0; i < 3; i++) {
-                    StoreDRAutoSyncStatus said = cluster.pd().replicationState(cluster.storeId(i));
-                    if (said == null || said.getStateId() != id || said.getState() != state) {
+                    StoreDRAutoSyncStatus reported =
+                        cluster.pd().replicationState(cluster.storeId(i));
+                    if (reported == null
+                        || reported.getStateId() != id
+                        || reported.getState() != state) {
                       return false;
                     }
                   }
@@ -131,7 +134,7 @@ class DrAutoSyncTest {
   }
 
   @Test
-  void aCommitWaitsForBothUntilOneGoesOnAlone() {
+  void commitsNeedBothDataCentersUntilTheStateIsAsync() {
     try (SimCluster cluster = cluster(31)) {
       enter(cluster, DRAutoSyncState.SYNC, 11);
       awaitComplete(cluster, 11);
@@ -164,7 +167,7 @@ class DrAutoSyncTest {
   }
 
   @Test
-  void whatALeaderToldBindsTheNextOne() {
+  void reportedIntegrityAlsoBindsTheNextLeader() {
     try (SimCluster cluster = cluster(32)) {
       enter(cluster, DRAutoSyncState.SYNC_RECOVER, 11);
       awaitComplete(cluster, 11);
@@ -187,18 +190,18 @@ class DrAutoSyncTest {
         client.put("a", "value-" + i);
       }
       cluster.runNanos(60 * SECOND);
-      cluster.network().damageSnapshots(true);
+      cluster.network().corruptSnapshots(true);
       enter(cluster, DRAutoSyncState.SYNC_RECOVER, 12);
       lead(cluster, 1);
       client.put("a", "last");
-      cluster.network().damageSnapshots(false);
+      cluster.network().corruptSnapshots(false);
       awaitComplete(cluster, 12);
       ReplicationTest.awaitEqualReplicas(cluster);
     }
   }
 
   @Test
-  void theOtherDataCentreHasAllThatWasAcknowledged() {
+  void theSecondDataCenterHasAllAcknowledgedWrites() {
     try (SimCluster cluster = cluster(34)) {
       SimClient client = new SimClient(cluster);
       enter(cluster, DRAutoSyncState.SYNC, 11);

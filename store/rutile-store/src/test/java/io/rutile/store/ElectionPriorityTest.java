@@ -24,7 +24,7 @@ class ElectionPriorityTest {
   @TempDir Path directory;
 
   @Test
-  void aLostLeaderIsFollowedByANearOneUnlessOtherwiseOrdered() {
+  void highPriorityPeersWinElectionsButTransfersOverrideThem() {
     RaftstoreConfig far = RaftstoreConfig.defaults();
     RaftstoreConfig near = far.with("raftstore.raft-election-priority", 1);
     try (SimCluster cluster = new SimCluster(53, 3, near, directory)) {

@@ -42,7 +42,7 @@ class FailoverTest extends LivenessScenario {
 
   @Test
   @Tag("night")
-  void hibernatingRegionsFailOverInOneElectionEachAndSleepAgain() {
+  void hibernatingRegionsFailOverInOneElectionEachAndHibernateAgain() {
     start(3, DEFAULTS);
     int regions = 400;
     Region whole = where(cluster, "a").getRegion();
@@ -51,7 +51,9 @@ class FailoverTest extends LivenessScenario {
             .mapToObj(i -> KeyCodec.encode(SimClient.bytes("k" + (1000 + i))))
             .toList();
     cluster.store(0).splitRegion(whole.getId(), whole.getRegionEpoch(), keys);
-    await(() -> leaders(0) == regions && sleeps(0) && sleeps(1) && sleeps(2), 60 * SECOND);
+    await(
+        () -> leaders(0) == regions && hibernates(0) && hibernates(1) && hibernates(2),
+        60 * SECOND);
     long terms = termsOn(1);
 
     cluster.crash(0);
@@ -61,11 +63,11 @@ class FailoverTest extends LivenessScenario {
     assertThat(leaders(1)).isBetween(regions * 2L / 5, regions * 3L / 5);
 
     cluster.runNanos(20 * SECOND);
-    assertThat(sleeps(1) && sleeps(2)).as("hibernating despite the down peer").isTrue();
+    assertThat(hibernates(1) && hibernates(2)).as("hibernating despite the down peer").isTrue();
 
     cluster.start(0);
     cluster.runNanos(8 * SECOND);
-    assertThat(sleeps(0)).as("has heard from every leader").isTrue();
+    assertThat(hibernates(0)).as("has heard from every leader").isTrue();
     CompletableFuture<Void> left = cluster.store(1).leaveLeadership().toCompletableFuture();
     await(left::isDone, 5 * SECOND);
     assertThat(leaders(1)).isZero();
@@ -74,7 +76,7 @@ class FailoverTest extends LivenessScenario {
   @Test
   void aFollowersDeathWakesNoRegionAndItsReturnCatchesItUp() {
     start(3, DEFAULTS);
-    await(() -> sleeps(0) && sleeps(1) && sleeps(2), 60 * SECOND);
+    await(() -> hibernates(0) && hibernates(1) && hibernates(2), 60 * SECOND);
     long sent = cluster.network().sentCount();
     cluster.crash(2);
     cluster.store(0).onStoreUnreachable(cluster.storeId(2));
@@ -83,8 +85,8 @@ class FailoverTest extends LivenessScenario {
     assertThat(cluster.store(0).liveness().view().downStores()).containsExactly(cluster.storeId(2));
 
     client.put("b", "2");
-    await(() -> !sleeps(0), 2 * SECOND);
-    await(() -> sleeps(0) && sleeps(1), 60 * SECOND);
+    await(() -> !hibernates(0), 2 * SECOND);
+    await(() -> hibernates(0) && hibernates(1), 60 * SECOND);
     cluster.start(2);
     await(() -> ReplicationTest.dump(cluster, 2).size() == 2, 3 * SECOND);
     awaitEqualReplicas(cluster);
@@ -125,7 +127,7 @@ class FailoverTest extends LivenessScenario {
     others(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
     cluster.runNanos(40 * SECOND);
     assertThat(term()).isEqualTo(term);
-    assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+    assertThat(hibernates(0) && hibernates(1) && hibernates(2)).isTrue();
   }
 
   @Test
@@ -138,7 +140,7 @@ class FailoverTest extends LivenessScenario {
     cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
     cluster.runNanos(4 * SECOND);
     cluster.latency(2).resume("store-loop");
-    await(() -> sleeps(0), 2 * SECOND);
+    await(() -> hibernates(0), 2 * SECOND);
   }
 
   @Test
@@ -173,7 +175,7 @@ class FailoverTest extends LivenessScenario {
     assertThat(client.get("b")).isEqualTo("2");
     cluster.runNanos(20 * SECOND);
     assertThat(cluster.network().sentCount() - sent).isEqualTo(8);
-    assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+    assertThat(hibernates(0) && hibernates(1) && hibernates(2)).isTrue();
   }
 
   @Test
@@ -194,13 +196,13 @@ class FailoverTest extends LivenessScenario {
   void aHibernatedRegionWakesWhenItIsReadOften() {
     start(3, DEFAULTS);
     cluster.runNanos(20 * SECOND);
-    assertThat(sleeps(0)).isTrue();
+    assertThat(hibernates(0)).isTrue();
     for (int i = 0; i < 120; i++) {
       IntStream.range(0, 60).forEach(_ -> client.get("a"));
       cluster.runNanos(100 * MILLI);
     }
-    assertThat(sleeps(0)).isFalse();
-    await(() -> sleeps(0), 10 * SECOND);
+    assertThat(hibernates(0)).isFalse();
+    await(() -> hibernates(0), 10 * SECOND);
   }
 
   @Test
@@ -234,7 +236,7 @@ class FailoverTest extends LivenessScenario {
       restart(follower, DEFAULTS);
       cluster.runNanos(20 * SECOND);
     }
-    assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+    assertThat(hibernates(0) && hibernates(1) && hibernates(2)).isTrue();
     CompletableFuture<Void> left = cluster.store(0).leaveLeadership().toCompletableFuture();
     await(left::isDone, 5 * SECOND);
     assertThat(leaders(0)).isZero();
@@ -263,7 +265,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void theFollowerWithTheLongerLogWinsWithoutWaitingForItsTurn() {
+  void theFollowerWithTheLongerLogWinsWithoutDelay() {
     for (int behind = 1; behind <= 2; behind++) {
       stop();
       start(3, DEFAULTS);
@@ -299,7 +301,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aPausedFollowerAccusesNoOtherStore() {
+  void aPausedFollowerSuspectsNoOtherStore() {
     start(3, DEFAULTS);
     long term = term();
     cluster.pause(2);

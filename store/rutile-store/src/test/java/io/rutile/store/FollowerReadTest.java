@@ -120,7 +120,7 @@ class FollowerReadTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aReadOfTheNewestVersionHidesNoOtherTimestampAndIsNoneItself(boolean tikv) {
+  void everyTimestampExceptTheMaximumRaisesMaxTs(boolean tikv) {
     answerAsTikv(tikv);
     CompletableFuture<RegionSnapshot> newest = read(SimClient.bytes("a"), TimeStamp.MAX);
     CompletableFuture<RegionSnapshot> at50 = read(SimClient.bytes("a"), 50);
@@ -133,7 +133,7 @@ class FollowerReadTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLockInMemoryRefusesOnlyTheReadsThatMeetIt(boolean tikv) {
+  void aMemoryLockBlocksOnlyTheReadsThatOverlapIt(boolean tikv) {
     answerAsTikv(tikv);
     CompletableFuture<RegionSnapshot> blocked = read(LOCKED, 50);
     CompletableFuture<RegionSnapshot> free = read(SimClient.bytes("a"), 50);

@@ -39,7 +39,7 @@ class HandOverTest {
   }
 
   @Test
-  void itsRegionsAreLedElsewhereAtOnceAlsoThoseThatSleep() {
+  void allLeadersMoveAtOnceIncludingHibernatedOnes() {
     try (SimCluster cluster = cluster(71, 3)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -64,7 +64,7 @@ class HandOverTest {
   }
 
   @Test
-  void nobodyWaitsForStoresThatAreGone() {
+  void shutdownDoesNotWaitForDeadStores() {
     try (SimCluster cluster = cluster(72, 3)) {
       new SimClient(cluster).put("a", "1");
       CompletableFuture<Void> alone = leave(cluster, 0);

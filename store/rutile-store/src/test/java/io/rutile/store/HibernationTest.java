@@ -35,14 +35,15 @@ class HibernationTest {
     return client;
   }
 
-  private static boolean sleeps(SimCluster cluster, int store) {
+  private static boolean hibernates(SimCluster cluster, int store) {
     return cluster.store(store).regions().stream().allMatch(RegionStatus::hibernating);
   }
 
-  private static void awaitSleep(SimCluster cluster) {
+  private static void awaitHibernation(SimCluster cluster) {
     assertThat(
             cluster.runUntil(
-                () -> sleeps(cluster, 0) && sleeps(cluster, 1) && sleeps(cluster, 2), MINUTE))
+                () -> hibernates(cluster, 0) && hibernates(cluster, 1) && hibernates(cluster, 2),
+                MINUTE))
         .as("all peers hibernate")
         .isTrue();
   }
@@ -55,32 +56,32 @@ class HibernationTest {
   void anIdleRegionSendsNothing() {
     try (SimCluster cluster = cluster(81)) {
       replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       long sent = cluster.network().sentCount();
       cluster.runNanos(2 * MINUTE);
       assertThat(cluster.network().sentCount() - sent).isLessThanOrEqualTo(4);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
     }
   }
 
   @Test
-  void aRequestWakesIt() {
+  void aRequestWakesTheRegion() {
     try (SimCluster cluster = cluster(82)) {
       SimClient client = replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       assertThat(client.get("a")).isEqualTo("1");
       client.put("b", "2");
       assertThat(client.get("b")).isEqualTo("2");
       awaitEqualReplicas(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
     }
   }
 
   @Test
-  void nobodyCountsAsDownWhileAllSleep() {
+  void noPeerIsReportedDownWhileAllHibernate() {
     try (SimCluster cluster = cluster(83)) {
       SimClient client = replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       cluster.runNanos(40 * MINUTE);
       assertThat(where(cluster, "a").getDownPeersList()).isEmpty();
       client.put("b", "2");
@@ -90,10 +91,10 @@ class HibernationTest {
   }
 
   @Test
-  void aDeadFollowerIsReportedAlthoughTheRegionSlept() {
+  void aDeadFollowerOfAHibernatedRegionIsReported() {
     try (SimCluster cluster = cluster(84)) {
       replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       int dead = (leader(cluster) + 1) % 3;
       long id = cluster.storeId(dead);
       cluster.crash(dead);
@@ -112,7 +113,7 @@ class HibernationTest {
   void followersReplaceADeadLeaderAtOnceWhenItsStoreIsGone() {
     try (SimCluster cluster = cluster(85)) {
       SimClient client = replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       int dead = leader(cluster);
       long id = cluster.storeId(dead);
       cluster.crash(dead);
@@ -125,7 +126,7 @@ class HibernationTest {
       client.put("b", "2");
       cluster.start(dead);
       awaitEqualReplicas(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
     }
   }
 
@@ -133,7 +134,7 @@ class HibernationTest {
   void aClientThatAsksAFollowerWakesItForAnElection() {
     try (SimCluster cluster = cluster(88)) {
       replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       int dead = leader(cluster);
       RegionHeartbeatRequest where = where(cluster, "a");
       cluster.crash(dead);
@@ -156,10 +157,10 @@ class HibernationTest {
   }
 
   @Test
-  void followersFindOutBySelfThatTheirLeaderIsDead() {
+  void followersEventuallyDetectADeadLeader() {
     try (SimCluster cluster = cluster(86)) {
       replicated(cluster);
-      awaitSleep(cluster);
+      awaitHibernation(cluster);
       int dead = leader(cluster);
       cluster.crash(dead);
       assertThat(cluster.runUntil(() -> leader(cluster) != dead, 7 * MINUTE)).isTrue();
@@ -167,7 +168,7 @@ class HibernationTest {
   }
 
   @Test
-  void aLearnerRemovedWhileItWasAwayGoesWhenItIsBack() {
+  void aLearnerRemovedWhilePartitionedIsDestroyedOnItsReturn() {
     try (SimCluster cluster = cluster(87)) {
       SimClient client = replicated(cluster);
       int away = (leader(cluster) + 1) % 3;

@@ -124,7 +124,7 @@ class IngestTest {
   }
 
   @Test
-  void everyReplicaTakesAFileIn() {
+  void everyReplicaIngestsTheFile() {
     try (SimCluster cluster = cluster(1)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "old");
@@ -299,7 +299,7 @@ class IngestTest {
   }
 
   @Test
-  void aFileOfAnotherEpochIsRefusedByAll() {
+  void aFileWithAStaleEpochIsRejectedByAllReplicas() {
     try (SimCluster cluster = cluster(4)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");

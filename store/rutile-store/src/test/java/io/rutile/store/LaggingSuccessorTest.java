@@ -36,7 +36,7 @@ class LaggingSuccessorTest {
   }
 
   @Test
-  void itsVoteLetsAStalledLeaderHandOver() {
+  void theLaggingPeersVoteLetsAStalledLeaderTransfer() {
     cluster.stop(2);
     truncateLog();
     cluster.latency(0).stall("snap");
@@ -54,14 +54,14 @@ class LaggingSuccessorTest {
   }
 
   @Test
-  void aTransferToItDoesNotBlockWrites() {
+  void aTransferToTheLaggingPeerDoesNotBlockWrites() {
     cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
     truncateLog();
     assertTransferDoesNotBlockWrites();
   }
 
   @Test
-  void aTransferToItByANewLeaderDoesNotBlockWrites() {
+  void aNewLeadersTransferToTheLaggingPeerDoesNotBlockWrites() {
     cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
     truncateLog();
     // The store learns of the new leader, but its rejections of that leader's appends are lost.

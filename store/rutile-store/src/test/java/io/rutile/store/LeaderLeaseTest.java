@@ -21,7 +21,7 @@ class LeaderLeaseTest {
   @TempDir Path directory;
 
   @Test
-  void theLeaseEndsBeforeVotesAreFreeWhateverIsConfigured() {
+  void theLeaseEndsBeforeFollowersMayVote() {
     assertThat(RaftstoreConfig.defaults().election().leaseNanos())
         .isEqualTo(Duration.ofMillis(8_100).toNanos());
     RaftstoreConfig shorter =
@@ -34,7 +34,7 @@ class LeaderLeaseTest {
    * period, counts immediately, but the other nine must still take their full time.
    */
   @Test
-  void votersHoldStillForNinePeriodsThoughATickWasLate() {
+  void votersWithholdVotesForNinePeriodsEvenAfterALateTick() {
     RaftstoreConfig raftTimersOnly =
         RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "0s");
     try (SimCluster cluster = new SimCluster(41, 3, raftTimersOnly, directory)) {

@@ -26,8 +26,8 @@ abstract class LivenessScenario {
     QUICK_RESTART,
     PAUSE,
     PARTITION,
-    DEAF,
-    MUTE,
+    INBOUND_CUT,
+    OUTBOUND_CUT,
     UNFIT
   }
 
@@ -57,15 +57,17 @@ abstract class LivenessScenario {
       case QUICK_RESTART -> restart(0, DEFAULTS);
       case PAUSE -> cluster.pause(0);
       case PARTITION -> isolate(cluster, 0);
-      case DEAF -> others(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
-      case MUTE -> others(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
+      case INBOUND_CUT ->
+          others(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
+      case OUTBOUND_CUT ->
+          others(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
       case UNFIT -> cluster.store(0).liveness().setUnfit(true);
     }
   }
 
   void hibernate() {
     start(3, DEFAULTS);
-    await(() -> sleeps(0) && sleeps(1) && sleeps(2), 5 * SECOND);
+    await(() -> hibernates(0) && hibernates(1) && hibernates(2), 5 * SECOND);
   }
 
   void pauseFirst(int stores, long nanos) {
@@ -135,7 +137,7 @@ abstract class LivenessScenario {
     return cluster.store(store).regions().stream().mapToLong(RegionStatus::term).sum();
   }
 
-  boolean sleeps(int store) {
+  boolean hibernates(int store) {
     return cluster.store(store).regions().stream().allMatch(RegionStatus::hibernating);
   }
 }

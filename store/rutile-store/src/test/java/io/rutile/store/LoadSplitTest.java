@@ -83,7 +83,7 @@ class LoadSplitTest {
   }
 
   @Test
-  void aRegionThatIsReadTooMuchSplitsInTheMiddleOfItsReads() {
+  void aHotRegionSplitsInTheMiddleOfItsReads() {
     try (SimCluster cluster = cluster(READS_PER_SECOND / 2)) {
       SimClient client = new SimClient(cluster);
       for (int i = 0; i < 100; i++) {
@@ -168,7 +168,7 @@ class LoadSplitTest {
   }
 
   @Test
-  void aRegionOfOneHotKeyAndOneThatIsReadLittleStayWhole() {
+  void aSingleHotKeyOrALightLoadCausesNoSplit() {
     try (SimCluster cluster = cluster(READS_PER_SECOND / 2)) {
       new SimClient(cluster).put("key-000", "value");
       readFor(cluster, 25, 1);
@@ -182,7 +182,7 @@ class LoadSplitTest {
   }
 
   @Test
-  void thePlacementDriverHearsWhatIsReadAndWritten() {
+  void heartbeatsReportReadAndWriteLoad() {
     try (SimCluster cluster = cluster(0)) {
       SimClient client = new SimClient(cluster);
       for (int i = 0; i < 50; i++) {

@@ -118,7 +118,7 @@ class MergeTest {
   }
 
   @Test
-  void aRecordingTellsWhatBecameOfRegions() throws Exception {
+  void aFlightRecordingHasRegionEvents() throws Exception {
     Path file = directory.resolve("store.jfr");
     try (Recording recording = new Recording();
         SimCluster cluster = cluster(17, RaftstoreConfig.defaults())) {
@@ -182,7 +182,7 @@ class MergeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"az", "za"})
-  void twoRegionsBecomeOneThatServesAndSurvives(String order) {
+  void aMergedRegionServesAndSurvivesRestarts(String order) {
     try (SimCluster cluster = cluster(61, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
       String source = order.substring(0, 1);
@@ -239,7 +239,7 @@ class MergeTest {
    * target may accept writes at any time, so the source must not serve local reads.
    */
   @Test
-  void aSourceThatChangesItsLeaderReadsNothingByItself() {
+  void aMergingSourcesNewLeaderServesNoLocalReads() {
     try (SimCluster cluster = cluster(67, RaftstoreConfig.defaults())) {
       splitInTwo(cluster);
       long source = id(cluster, "a");
@@ -273,13 +273,13 @@ class MergeTest {
     try (SimCluster cluster = cluster(63, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
       long gone = id(cluster, "a");
-      int late = bystander(cluster);
-      isolate(cluster, late);
+      int lagging = bystander(cluster);
+      isolate(cluster, lagging);
       client.put("b", "3");
       client.put("c", "4");
       merge(cluster, "a", "z");
       client.put("d", "5");
-      assertThat(stateOf(cluster, late, gone).getState()).isEqualTo(PeerState.Normal);
+      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
       cluster.network().heal();
       awaitGone(cluster, gone);
       awaitEqualReplicas(cluster);
@@ -288,26 +288,26 @@ class MergeTest {
   }
 
   @Test
-  void aPeerThatMissedTheMergeGivesWayToASnapshot() {
+  void aPeerThatMissedTheMergeIsReplacedByASnapshot() {
     try (SimCluster cluster = cluster(64, shortLog())) {
       SimClient client = splitInTwo(cluster);
       long gone = id(cluster, "a");
-      int late = bystander(cluster);
-      isolate(cluster, late);
+      int lagging = bystander(cluster);
+      isolate(cluster, lagging);
       client.put("b", "3");
       merge(cluster, "a", "z");
       for (int i = 0; i < 100; i++) {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      assertThat(stateOf(cluster, late, gone).getState()).isEqualTo(PeerState.Normal);
+      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
       cluster.network().heal();
       awaitGone(cluster, gone);
       awaitEqualReplicas(cluster);
-      assertThat(stateOf(cluster, late, gone).getMergeState().getTarget().getId())
+      assertThat(stateOf(cluster, lagging, gone).getMergeState().getTarget().getId())
           .isEqualTo(id(cluster, "z"));
-      cluster.crash(late);
-      cluster.start(late);
+      cluster.crash(lagging);
+      cluster.start(lagging);
       awaitEqualReplicas(cluster);
     }
   }
@@ -319,17 +319,17 @@ class MergeTest {
       SimClient client = splitInTwo(cluster);
       int leader = leaderOf(cluster, "a");
       int restored = (leader + 1) % 5;
-      int late = (leader + 2) % 5;
+      int lagging = (leader + 2) % 5;
       isolate(cluster, restored);
       for (int i = 0; i < 100; i++) {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      isolate(cluster, late);
+      isolate(cluster, lagging);
       client.put("b", "3");
       client.put("c", "4");
       cluster.network().heal();
-      isolate(cluster, late);
+      isolate(cluster, lagging);
       assertThat(
               cluster.runUntil(
                   () -> ReplicationTest.dump(cluster, restored).containsKey("zc"), 60 * SECOND))
@@ -348,15 +348,15 @@ class MergeTest {
 
   /** The snapshot replaces two peers at once, and one of them must check with PD first. */
   @Test
-  void peersThatMissedTwoMergesGiveWayTogether() {
+  void peersThatMissedTwoMergesAreReplacedByOneSnapshot() {
     try (SimCluster cluster = cluster(68, shortLog())) {
       SimClient client = splitInTwo(cluster);
       split(cluster, "a", "g");
       cluster.runNanos(10 * SECOND);
       long first = id(cluster, "a");
       long second = id(cluster, "z");
-      int late = bystander(cluster);
-      isolate(cluster, late);
+      int lagging = bystander(cluster);
+      isolate(cluster, lagging);
       client.put("b", "3");
       merge(cluster, "a", "h");
       merge(cluster, "z", "h");
@@ -364,18 +364,18 @@ class MergeTest {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      forget(cluster, late, second);
+      forget(cluster, lagging, second);
       cluster.network().heal();
-      awaitGone(cluster, late, first);
-      awaitGone(cluster, late, second);
+      awaitGone(cluster, lagging, first);
+      awaitGone(cluster, lagging, second);
       awaitEqualReplicas(cluster);
     }
   }
 
-  /** Deletes a region's tombstone on all stores except {@code late}. */
-  private static void forget(SimCluster cluster, int late, long regionId) {
+  /** Deletes a region's tombstone on all stores except {@code lagging}. */
+  private static void forget(SimCluster cluster, int lagging, long regionId) {
     for (int store = 0; store < cluster.size(); store++) {
-      if (store != late) {
+      if (store != lagging) {
         KvEngine engine = cluster.engine(store);
         try (WriteBatch batch = engine.newWriteBatch()) {
           batch.delete(Cf.RAFT, LocalKeys.regionState(regionId));
@@ -392,12 +392,12 @@ class MergeTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aPeerThatMissedTheMergeAndFindsNobodyWhoKnowsAsksTheDriver(boolean split) {
+  void aPeerThatMissedTheMergeAsksPdIfNoTombstoneIsLeft(boolean split) {
     try (SimCluster cluster = cluster(66, shortLog())) {
       SimClient client = splitInTwo(cluster);
       long gone = id(cluster, "a");
-      int late = bystander(cluster);
-      isolate(cluster, late);
+      int lagging = bystander(cluster);
+      isolate(cluster, lagging);
       client.put("b", "3");
       merge(cluster, "a", "z");
       if (split) {
@@ -407,12 +407,13 @@ class MergeTest {
         client.put("key-" + i, "v");
       }
       cluster.runNanos(30 * SECOND);
-      forget(cluster, late, gone);
-      assertThat(stateOf(cluster, late, gone).getState()).isEqualTo(PeerState.Normal);
+      forget(cluster, lagging, gone);
+      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
       cluster.network().heal();
       boolean known =
           cluster.runUntil(
-              () -> stateOf(cluster, late, gone).getState() == PeerState.Tombstone, 120 * SECOND);
+              () -> stateOf(cluster, lagging, gone).getState() == PeerState.Tombstone,
+              120 * SECOND);
       assertThat(known).isTrue();
       awaitEqualReplicas(cluster);
     }
@@ -423,27 +424,27 @@ class MergeTest {
    * regions.
    */
   @Test
-  void aPeerThatWasRemovedBeforeTheMergeGoes() {
+  void aPeerThatWasRemovedBeforeTheMergeIsDestroyed() {
     try (SimCluster cluster = cluster(67, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
       long gone = id(cluster, "a");
-      int late = bystander(cluster);
-      remove(cluster, "z", late);
+      int lagging = bystander(cluster);
+      remove(cluster, "z", lagging);
       assertThat(
               cluster.runUntil(
-                  () -> cluster.store(late).region(id(cluster, "z")).isEmpty(), 120 * SECOND))
+                  () -> cluster.store(lagging).region(id(cluster, "z")).isEmpty(), 120 * SECOND))
           .isTrue();
-      isolate(cluster, late);
-      remove(cluster, "a", late);
+      isolate(cluster, lagging);
+      remove(cluster, "a", lagging);
       split(cluster, "a", "g");
       assertThat(id(cluster, "g")).isEqualTo(gone);
       merge(cluster, "g", "z");
-      assertThat(stateOf(cluster, late, gone).getState()).isEqualTo(PeerState.Normal);
+      assertThat(stateOf(cluster, lagging, gone).getState()).isEqualTo(PeerState.Normal);
 
       cluster.network().heal();
       assertThat(
               cluster.runUntil(
-                  () -> stateOf(cluster, late, gone).getState() == PeerState.Tombstone,
+                  () -> stateOf(cluster, lagging, gone).getState() == PeerState.Tombstone,
                   1800 * SECOND))
           .isTrue();
       assertThat(client.get("a") + client.get("z")).isEqualTo("12");
@@ -511,7 +512,7 @@ class MergeTest {
       int merges = 0;
       // The faults can prevent every merge of the first rounds.
       for (int round = 0; round < 12 || (merges == 0 && round < 24); round++) {
-        trouble(cluster, random);
+        injectFault(cluster, random);
         if (id(cluster, "a") == id(cluster, "z")) {
           merges++;
           trySplit(cluster, random.nextBoolean() ? "m" : "g");
@@ -551,7 +552,7 @@ class MergeTest {
     }
   }
 
-  private static void trouble(SimCluster cluster, SplittableRandom random) {
+  private static void injectFault(SimCluster cluster, SplittableRandom random) {
     int victim = random.nextInt(3);
     cluster.network().disturb(0.03, 0.03);
     switch (random.nextInt(4)) {

@@ -39,7 +39,7 @@ class NewPeerTest {
   }
 
   @Test
-  void itGetsItsSnapshotWithoutWaitingForATick() {
+  void aLearnerGetsItsSnapshotWithoutWaitingForATick() {
     try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {
       new SimClient(cluster).put("a", "1");
       addLearner(cluster);
@@ -52,7 +52,7 @@ class NewPeerTest {
 
   /** Otherwise PD would promote it, and the new region would have no quorum. */
   @Test
-  void itIsPendingInTheFirstReportOfAPartThatIsSplitOff() {
+  void aLearnerIsPendingInTheFirstHeartbeatOfASplitRegion() {
     try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {
       new SimClient(cluster).put("a", "1");
       cluster.pause(1 - leader(cluster));

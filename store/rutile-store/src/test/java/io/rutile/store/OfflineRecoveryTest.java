@@ -32,7 +32,7 @@ class OfflineRecoveryTest {
 
   @ParameterizedTest
   @ValueSource(longs = {91, 92, 93})
-  void theSurvivorLeadsAloneWithAllThatItHas(long seed) {
+  void theSurvivorServesAllItsDataAlone(long seed) {
     try (SimCluster cluster = cluster(seed)) {
       SimClient client = new SimClient(cluster);
       for (int i = 0; i < 20; i++) {
@@ -72,7 +72,7 @@ class OfflineRecoveryTest {
   }
 
   @Test
-  void aRegionThatWasRemovedFromHereLeavesNothingBehind() {
+  void aTombstonedRegionLeavesNothingBehind() {
     try (SimCluster cluster = cluster(94)) {
       SimClient client = new SimClient(cluster);
       client.put("key", "value");
@@ -95,7 +95,7 @@ class OfflineRecoveryTest {
   }
 
   @Test
-  void aRegionThatIsLostIsFoundedAnewAndServesItsKeysEmpty() {
+  void aLostRegionIsRecreatedEmpty() {
     try (SimCluster cluster = cluster(95)) {
       SimClient client = new SimClient(cluster);
       client.put("key", "value");
@@ -104,7 +104,7 @@ class OfflineRecoveryTest {
       int other = home == 0 ? 1 : 0;
       cluster.crash(home);
       cluster.crash(other);
-      Region founded =
+      Region recreated =
           lost.toBuilder()
               .setId(cluster.pd().allocId())
               .clearPeers()
@@ -116,12 +116,13 @@ class OfflineRecoveryTest {
                   lost.getRegionEpoch().toBuilder()
                       .setVersion(lost.getRegionEpoch().getVersion() + 1))
               .build();
-      new StoreSurgery(records(cluster, other)).recreate(founded);
+      new StoreSurgery(records(cluster, other)).recreate(recreated);
       cluster.start(other);
       assertThat(
               cluster.runUntil(
                   () ->
-                      ReplicationTest.where(cluster, "key").getRegion().getId() == founded.getId(),
+                      ReplicationTest.where(cluster, "key").getRegion().getId()
+                          == recreated.getId(),
                   120 * SECOND))
           .isTrue();
       client.put("other", "new");

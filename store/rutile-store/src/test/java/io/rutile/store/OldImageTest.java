@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A follower's disks are restored from an old image, which the startup checks do not catch. */
 class OldImageTest {
   @Test
-  void itStopsWithTheCauseWhenItsLeaderKnowsOfLostEntries(@TempDir Path directory) {
+  void theFollowerStopsWhenItsLeaderRevealsLostEntries(@TempDir Path directory) {
     try (SimCluster cluster =
         new SimCluster(FirstSeed.get(), 3, RaftstoreConfig.defaults(), directory)) {
       SimClient client = new SimClient(cluster);

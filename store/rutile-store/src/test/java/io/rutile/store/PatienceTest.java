@@ -38,8 +38,8 @@ class PatienceTest extends LivenessScenario {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"CRASH", "DEAF", "MUTE"})
-  void theTroublesOfOtherStoresDoNotDelayAFailover(Fault fault) {
+  @EnumSource(names = {"CRASH", "INBOUND_CUT", "OUTBOUND_CUT"})
+  void stallsOfOtherStoresDoNotDelayAFailover(Fault fault) {
     start(3, DEFAULTS);
     stall(1, 4 * SECOND);
     isolate(cluster, 2);

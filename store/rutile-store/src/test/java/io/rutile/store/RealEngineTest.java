@@ -56,7 +56,7 @@ class RealEngineTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void whatManyThreadsWroteIsThereAfterAReopen(int logWriters) throws Exception {
+  void concurrentWritesSurviveAReopen(int logWriters) throws Exception {
     RaftstoreConfig config =
         RaftstoreConfig.defaults().with("raftstore.store-io-pool-size", logWriters);
     SimPd pd = new SimPd(Clock.system());

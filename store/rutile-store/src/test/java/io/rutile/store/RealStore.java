@@ -32,7 +32,7 @@ import java.util.function.BooleanSupplier;
 
 /** One store with its real threads, for tests that bring an engine and a log of their own. */
 final class RealStore {
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(40);
 
   /** The store's storage, owned by the test. */
   record Data(KvEngine engine, RaftLog log, SimDisk disk) {
@@ -73,7 +73,7 @@ final class RealStore {
 
   /** Waits for a condition that the store's threads establish. */
   static void await(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + PATIENCE_NANOS;
+    long end = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {
         throw new AssertionError("timed out waiting for " + what);
@@ -100,18 +100,18 @@ final class RealStore {
             WriteBatchData.of(
                 List.of(new Modify.Put(Cf.DEFAULT, SimClient.bytes(key), new byte[bytes]))))
         .toCompletableFuture()
-        .orTimeout(PATIENCE_NANOS, TimeUnit.NANOSECONDS);
+        .orTimeout(TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
   }
 
   /** Takes a snapshot, retrying until the peer has been elected. */
   static RegionSnapshot readable(Store store, RegionContext context) {
-    long end = System.nanoTime() + PATIENCE_NANOS;
+    long end = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
       try {
         return store
             .snapshot(context, ReadGuard.LEADER)
             .toCompletableFuture()
-            .orTimeout(PATIENCE_NANOS, TimeUnit.NANOSECONDS)
+            .orTimeout(TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
             .join();
       } catch (CompletionException notYet) {
         if (System.nanoTime() - end > 0) {

@@ -42,7 +42,7 @@ class ReplicationLimitsTest {
   }
 
   @Test
-  void aLeaderWhomNobodyAnswersRefusesWritesBeforeTheyFillTheMemory() {
+  void anIsolatedLeaderRejectsWritesBeforeTheyExhaustMemory() {
     RaftstoreConfig config = config(ENTRY_MAX, Duration.ofHours(4));
     try (SimCluster cluster = new SimCluster(81, 3, config, directory)) {
       SimClient client = new SimClient(cluster);
@@ -76,7 +76,7 @@ class ReplicationLimitsTest {
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
       int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      messagesOfCatchingUp(cluster, client, leader);
+      messagesToCatchUp(cluster, client, leader);
       cluster.crash(leader);
       client.put("b", "2");
       assertThat(client.get("b")).isEqualTo("2");
@@ -350,21 +350,21 @@ class ReplicationLimitsTest {
   }
 
   @Test
-  void theSizeOfMessagesChangesWhileALeaderLeads() {
+  void theMessageSizeLimitChangesOnline() {
     RaftstoreConfig config = RaftstoreConfig.defaults();
     try (SimCluster cluster = new SimCluster(83, 3, config, directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
       int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
-      long inOne = messagesOfCatchingUp(cluster, client, leader);
+      long inOne = messagesToCatchUp(cluster, client, leader);
       cluster.store(leader).configure(config.with("raftstore.raft-max-size-per-msg", 1024));
-      assertThat(messagesOfCatchingUp(cluster, client, leader)).isGreaterThan(inOne + 40);
+      assertThat(messagesToCatchUp(cluster, client, leader)).isGreaterThan(inOne + 40);
     }
   }
 
   /** Counts the messages sent while a follower catches up on 50 entries of 1 KB. */
-  private static long messagesOfCatchingUp(SimCluster cluster, SimClient client, int leader) {
+  private static long messagesToCatchUp(SimCluster cluster, SimClient client, int leader) {
     int follower = (leader + 1) % cluster.size();
     long region = ReplicationTest.where(cluster, "a").getRegion().getId();
     cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(follower));
@@ -384,7 +384,7 @@ class ReplicationLimitsTest {
   }
 
   @Test
-  void aSnapshotThatNobodyComesForIsRemoved() {
+  void anUnusedSnapshotIsDeleted() {
     RaftstoreConfig config = config(8L << 20, Duration.ofMinutes(5));
     try (SimCluster cluster = new SimCluster(82, 2, config, directory)) {
       new SimClient(cluster).put("a", "1");

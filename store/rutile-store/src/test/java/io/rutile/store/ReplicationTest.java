@@ -177,7 +177,7 @@ class ReplicationTest {
   }
 
   @Test
-  void writesGoOnWhenTheLeaderDies() {
+  void writesContinueWhenTheLeaderDies() {
     try (SimCluster cluster = cluster(22)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -225,7 +225,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aDeadPeerIsNotToldToTakeOver() {
+  void aTransferToADeadPeerIsNotStarted() {
     try (SimCluster cluster = cluster(30)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -254,7 +254,7 @@ class ReplicationTest {
   }
 
   @Test
-  void leadershipMovesWhereTheDriverWantsIt() {
+  void leadershipMovesToPdsTarget() {
     try (SimCluster cluster = cluster(23)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -317,7 +317,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aRemovedReplicaGoesWithItsDataAndMayComeBack() {
+  void aRemovedReplicaIsDestroyedAndCanBeAddedAgain() {
     try (SimCluster cluster = cluster(25)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -354,11 +354,11 @@ class ReplicationTest {
               .orElseThrow();
       int store = cluster.indexOf(victim.getStoreId());
       change(cluster, regionId, ConfChangeType.RemoveNode, victim);
-      BooleanSupplier buried =
+      BooleanSupplier tombstoned =
           () ->
               LocalRecords.regionState(cluster.engine(store), regionId).getState()
                   == PeerState.Tombstone;
-      assertThat(cluster.runUntil(buried, 20 * SECOND)).isTrue();
+      assertThat(cluster.runUntil(tombstoned, 20 * SECOND)).isTrue();
       assertThat(cluster.log(store).state(regionId)).as("the log is still there").isNotNull();
       cluster.crash(store);
       cluster.start(store);
@@ -373,7 +373,7 @@ class ReplicationTest {
    * reset.
    */
   @Test
-  void aReplicaThatIsRemovedWhileItsSnapshotIsPutInPlaceComesBack() {
+  void aReplicaRemovedWhileInstallingASnapshotCanBeAddedAgain() {
     try (SimCluster cluster = cluster(28)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");

@@ -39,7 +39,7 @@ class SingleStoreTest {
   }
 
   @Test
-  void aFreshStoreFoundsTheClusterAndServes() {
+  void aNewStoreBootstrapsTheClusterAndServes() {
     try (SimCluster cluster = cluster(1)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -103,7 +103,7 @@ class SingleStoreTest {
   }
 
   @Test
-  void theLogIsCutAndTheStoreStillRestarts() {
+  void theStoreRestartsAfterLogCompaction() {
     try (SimCluster cluster = cluster(3)) {
       SimClient client = new SimClient(cluster);
       for (int i = 0; i < 200; i++) {
@@ -119,7 +119,7 @@ class SingleStoreTest {
   }
 
   @Test
-  void aSplitMakesTwoRegionsThatServeAndSurvive() {
+  void splitRegionsServeAndSurviveARestart() {
     try (SimCluster cluster = cluster(4)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");

@@ -143,7 +143,7 @@ class SlowSplitTest {
   }
 
   @Test
-  void aSourceGoesWithATargetThatIsRemovedWhileItAppliesTheMerge() {
+  void aSourceIsDestroyedWithATargetThatIsRemovedDuringTheMerge() {
     start(RaftstoreConfig.defaults());
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
@@ -218,7 +218,7 @@ class SlowSplitTest {
   }
 
   @Test
-  void aSourceDoesNotWaitForATargetThatGivesWayToTheSameSnapshot() {
+  void aSourceDoesNotWaitForATargetThatTheSameSnapshotReplaces() {
     start(MergeTest.shortLog().with("raftstore.store-pool-size", 1));
     split(cluster, "a", "f");
     split(cluster, "h", "m");

@@ -29,14 +29,15 @@ class SplitReportsTest {
                   where.getRegion().getRegionEpoch(),
                   List.of(SimClient.bytes("g"), SimClient.bytes("m")));
 
-      assertThat(cluster.runUntil(() -> areThree(cluster), 10 * SimClient.SECOND)).isTrue();
-      assertThat(cluster.runUntil(() -> !areThree(cluster), 10 * SimClient.SECOND)).isFalse();
+      assertThat(cluster.runUntil(() -> hasThreeRegions(cluster), 10 * SimClient.SECOND)).isTrue();
+      assertThat(cluster.runUntil(() -> !hasThreeRegions(cluster), 10 * SimClient.SECOND))
+          .isFalse();
       assertThat(hadHole).isFalse();
       assertThat(split.toCompletableFuture()).isCompleted();
     }
   }
 
-  private boolean areThree(SimCluster cluster) {
+  private boolean hasThreeRegions(SimCluster cluster) {
     long regions =
         List.of("a", "h", "z").stream()
             .map(key -> cluster.pd().locate(SimClient.bytes(key)))

@@ -29,7 +29,7 @@ class StalePeerTest {
   @EnumSource(
       value = PeerRole.class,
       names = {"Voter", "Learner"})
-  void aRemovedPeerThatNeverHeardOfItGoes(PeerRole role) {
+  void aPeerThatMissedItsRemovalIsDestroyed(PeerRole role) {
     try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -75,7 +75,7 @@ class StalePeerTest {
 
   /** Until it is gone, its store is not ready. */
   @Test
-  void aLearnerThatWasRemovedWhileItsStoreWasDownGoesSoonAfterTheRestart() {
+  void aLearnerRemovedWhileItsStoreWasDownIsDestroyedSoonAfterTheRestart() {
     try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
       new SimClient(cluster).put("a", "1");
       replicate(cluster, "a");
@@ -99,7 +99,7 @@ class StalePeerTest {
 
   /** Of its former members, one is down and the other's tombstone still lists it. */
   @Test
-  void aRemovedPeerThatBlocksAnotherRegionsElectionGoesAtOnce() {
+  void aRemovedPeerThatBlocksAnotherRegionsElectionIsDestroyedAtOnce() {
     try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -139,7 +139,7 @@ class StalePeerTest {
   }
 
   @Test
-  void aMemberThatPdFindsOnlyByItsKeysIsNotTakenForMerged() {
+  void aMemberThatPdFindsOnlyByKeyIsNotMistakenForMerged() {
     try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -173,7 +173,7 @@ class StalePeerTest {
 
   /** The peer knew only its leader, and never received its snapshot. */
   @Test
-  void aRemovedPeerWithoutDataGoes() {
+  void aRemovedUninitializedPeerIsDestroyed() {
     try (SimCluster cluster = new SimCluster(72, 2, RaftstoreConfig.defaults(), directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -185,7 +185,7 @@ class StalePeerTest {
               .setStoreId(cluster.storeId(away))
               .setRole(PeerRole.Learner)
               .build();
-      cluster.network().damageSnapshots(true);
+      cluster.network().corruptSnapshots(true);
       change(cluster, region.getId(), ConfChangeType.AddLearnerNode, learner);
       cluster.runNanos(10 * SECOND);
       assertThat(cluster.hasPeer(away, region.getId())).isTrue();

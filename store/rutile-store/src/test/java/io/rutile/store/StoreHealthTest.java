@@ -138,7 +138,7 @@ class StoreHealthTest {
   }
 
   @Test
-  void soDoesAFollowerThatDoesNotCountAsStalled() {
+  void aSlowFollowerDropsEntriesEvenWithoutStallDetection() {
     dropsEntriesAndGetsThemLater(withTinyBacklog().with("raftstore.disk-stall-timeout", "0s"));
   }
 
@@ -341,9 +341,9 @@ class StoreHealthTest {
     });
   }
 
-  private void assertStays(Runnable trouble) {
+  private void assertStays(Runnable scenario) {
     long term = status(leader).term();
-    trouble.run();
+    scenario.run();
     assertThat(leaderNow()).isEqualTo(leader);
     assertThat(status(leader).term()).isEqualTo(term);
   }

@@ -118,7 +118,7 @@ class UnsafeRecoveryTest {
                   cluster,
                   client.tryPut("key-0", "early"),
                   error -> error.error().hasRecoveryInProgress()))
-          .as("nobody is served by a forced leader")
+          .as("a forced leader rejects writes")
           .isTrue();
 
       StoreReport demoted = step(cluster, 0, demote(cluster, region, 1, 2));
@@ -278,7 +278,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void ofFiveReplicasTheTwoThatAreLeftElectTheOneThatKnowsMore() {
+  void twoSurvivorsOfFiveElectTheOneWithTheLongerLog() {
     try (SimCluster cluster = cluster(91, 5)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -363,19 +363,21 @@ class UnsafeRecoveryTest {
               cluster,
               0,
               RecoveryPlan.newBuilder().setForceLeader(ForceLeader.getDefaultInstance()));
-      assertThat(peerOf(kept, region).getIsForceLeader()).as("named, for nobody new").isTrue();
+      assertThat(peerOf(kept, region).getIsForceLeader())
+          .as("an empty ForceLeader keeps it")
+          .isTrue();
       StoreReport ended = step(cluster, 0, RecoveryPlan.newBuilder());
       assertThat(peerOf(ended, region).getIsForceLeader()).isFalse();
       cluster.runNanos(60 * SECOND);
       assertThat(cluster.store(0).region(region).orElseThrow().leader()).isNull();
       cluster.start(1);
       client.put("a", "2");
-      assertThat(client.get("a")).as("with two of three it is as before").isEqualTo("2");
+      assertThat(client.get("a")).as("with a quorum restored").isEqualTo("2");
     }
   }
 
   @Test
-  void aForcedLeaderWhomTheDriverForgetsGivesUp() {
+  void aForcedLeaderStepsDownIfPdAbandonsTheRecovery() {
     try (SimCluster cluster = cluster(94, 3)) {
       SimClient client = new SimClient(cluster);
       long region = loseTwoOfThree(cluster, client);
@@ -388,15 +390,15 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void lostRangesAreFoundedEmptyAndUselessPeersAreBuried() {
+  void lostRangesAreRecreatedEmptyAndStalePeersAreTombstoned() {
     try (SimCluster cluster = cluster(93, 2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
       long lost = where.getRegion().getId();
-      StoreReport buried =
+      StoreReport tombstoned =
           step(cluster, 0, RecoveryPlan.newBuilder().addTombstones(lost).addTombstones(4711));
-      assertThat(buried.getPeerReportsList()).isEmpty();
+      assertThat(tombstoned.getPeerReportsList()).isEmpty();
       cluster.runNanos(SECOND);
 
       Region region =
@@ -451,7 +453,7 @@ class UnsafeRecoveryTest {
     try (SimCluster cluster = cluster(93, 2)) {
       new SimClient(cluster).put("a", "1");
       cluster.pd().keepRemnants(true);
-      cluster.network().damageSnapshots(true);
+      cluster.network().corruptSnapshots(true);
       long id = ReplicationTest.where(cluster, "a").getRegion().getId();
       Peer learner =
           Peer.newBuilder()

@@ -11,7 +11,7 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.proto.accesspb.Policy;
 import io.rutile.rpc.access.AccessPolicy;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -45,7 +45,7 @@ public final class PolicyWatch implements AutoCloseable {
   public static PolicyWatch start(
       PdClient pd, Consumer<Policy> enforce, Clock clock, Timers timers) {
     PolicyWatch watch = new PolicyWatch(pd, enforce, clock, timers);
-    enforce.accept(new PdAnswers(clock).await(watch::read));
+    enforce.accept(new BlockingPdCalls(clock).await(watch::read));
     watch.schedule();
     return watch;
   }

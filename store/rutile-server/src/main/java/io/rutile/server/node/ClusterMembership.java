@@ -19,7 +19,7 @@ import io.rutile.server.metrics.PdMetrics;
 import io.rutile.store.Store;
 import io.rutile.store.StoreIdentity;
 import io.rutile.store.StoreRefusedException;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import io.rutile.txn.storage.TxnStorage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ final class ClusterMembership {
     followPd(context, wire, ports.access());
     Path directory = Path.of(config.storage().dataDir());
     this.identity = context.opened(new IdentityChecks(pd, directory, clock, context.fatal()));
-    PdAnswers answers = new PdAnswers(clock);
+    BlockingPdCalls answers = new BlockingPdCalls(clock);
     List<io.rutile.proto.metapb.Store> stores =
         answers.await(gateway::isBootstrapped) ? answers.await(gateway::allStores) : List.of();
     JoinCheck cluster = new JoinCheck(stores, wire.tls());

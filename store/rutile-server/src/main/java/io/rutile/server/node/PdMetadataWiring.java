@@ -10,7 +10,7 @@ import io.rutile.server.metadata.KeptMetadata;
 import io.rutile.server.metadata.MetadataRoute;
 import io.rutile.server.metadata.MetadataSync;
 import io.rutile.store.Store;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import io.rutile.txn.storage.TxnStorage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,7 +68,7 @@ final class PdMetadataWiring implements AutoCloseable {
     } catch (PdException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to copy PD's metadata");
       // Reads need the time, to hide expired keys.
-      time.onPdTime(TimeStamp.physicalMillis(new PdAnswers(clock).await(pd::tso)));
+      time.onPdTime(TimeStamp.physicalMillis(new BlockingPdCalls(clock).await(pd::tso)));
     }
     sync = started;
     syncing =

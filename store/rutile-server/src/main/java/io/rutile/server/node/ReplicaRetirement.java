@@ -13,7 +13,7 @@ import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.join.JsonPage;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,10 +72,10 @@ public final class ReplicaRetirement {
   }
 
   ReplicaRetirement(PdClient client, @Nullable TlsIdentity tls, Clock clock) {
-    this(new RemotePd(client, new PdAnswers(clock), tls), clock);
+    this(new RemotePd(client, new BlockingPdCalls(clock), tls), clock);
   }
 
-  private record RemotePd(PdClient client, PdAnswers answers, @Nullable TlsIdentity tls)
+  private record RemotePd(PdClient client, BlockingPdCalls answers, @Nullable TlsIdentity tls)
       implements Pd {
     @Override
     public Store store(long storeId) {

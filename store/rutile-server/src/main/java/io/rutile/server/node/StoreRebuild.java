@@ -21,7 +21,7 @@ import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
-import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.pd.BlockingPdCalls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,7 +46,7 @@ public final class StoreRebuild {
   private final TikvConfig config;
   private final RutileException corruption;
   private final Clock clock = Clock.system();
-  private final PdAnswers answers = new PdAnswers(clock);
+  private final BlockingPdCalls answers = new BlockingPdCalls(clock);
 
   private StoreRebuild(TikvConfig config, RutileException corruption) {
     this.config = config;

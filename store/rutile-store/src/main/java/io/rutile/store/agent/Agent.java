@@ -11,7 +11,7 @@ public interface Agent extends AutoCloseable {
   Mailbox<?> mailbox();
 
   /**
-   * Whether the next iteration should wait for other agents of its {@link Crew}, until {@link
+   * Whether the next iteration should wait for other agents of its {@link AgentPool}, until {@link
    * #nextTurnNanos} at the latest. Only an iteration can start such a wait. Any thread.
    */
   default boolean lingers() {

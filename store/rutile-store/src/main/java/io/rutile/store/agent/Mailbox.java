@@ -45,8 +45,8 @@ public final class Mailbox<T> {
   }
 
   /**
-   * Offers a command without waking a thread. For use by an agent of the same {@link Crew} whose
-   * iteration ends soon, since the pool checks all mailboxes after each iteration.
+   * Offers a command without waking a thread. For use by an agent of the same {@link AgentPool}
+   * whose iteration ends soon, since the pool checks all mailboxes after each iteration.
    */
   public void passOn(T command) {
     add(bytes, weigher.applyAsLong(command));

@@ -62,10 +62,10 @@ final class AdminExecutor {
             new AdminOutcome.LeadershipOffered(
                 entry.getIndex(), entry.getTerm(), admin.getTransferLeader().getPeer().getId());
         case ComputeHash ->
-            new AdminOutcome.HashAsked(
+            new AdminOutcome.HashRequested(
                 entry.getIndex(), entry.getTerm(), admin.getComputeHash().getContext());
         case VerifyHash ->
-            new AdminOutcome.HashTold(
+            new AdminOutcome.HashReceived(
                 entry.getIndex(),
                 entry.getTerm(),
                 admin.getVerifyHash().getIndex(),
@@ -179,8 +179,8 @@ final class AdminExecutor {
    * region's range and turns the source into a tombstone.
    */
   AdminOutcome commitMerge(Entry entry, CommitMergeRequest request, RegionLocalState source) {
-    Region gone = source.getRegion();
-    if (!gone.equals(request.getSource())
+    Region sourceRegion = source.getRegion();
+    if (!sourceRegion.equals(request.getSource())
         || source.getMergeState().getCommit() != request.getCommit()) {
       throw new IllegalStateException(
           region.image()
@@ -190,16 +190,18 @@ final class AdminExecutor {
               + source);
     }
     RegionImage before = region.image();
-    RegionImage image = before.with(MergePlan.merged(before.region(), gone));
+    RegionImage image = before.with(MergePlan.merged(before.region(), sourceRegion));
     region.changeRegion(image, PeerState.Normal);
     RegionLocalState tombstone =
         source.toBuilder()
             .setState(PeerState.Tombstone)
             .setMergeState(source.getMergeState().toBuilder().setTarget(image.region()))
             .build();
-    context.batch().put(Cf.RAFT, LocalKeys.regionState(gone.getId()), tombstone.toByteArray());
-    context.batch().delete(Cf.RAFT, LocalKeys.applyState(gone.getId()));
-    return new AdminOutcome.Merged(entry.getIndex(), entry.getTerm(), image, gone);
+    context
+        .batch()
+        .put(Cf.RAFT, LocalKeys.regionState(sourceRegion.getId()), tombstone.toByteArray());
+    context.batch().delete(Cf.RAFT, LocalKeys.applyState(sourceRegion.getId()));
+    return new AdminOutcome.Merged(entry.getIndex(), entry.getTerm(), image, sourceRegion);
   }
 
   private AdminOutcome split(Entry entry, BatchSplitRequest request) {
@@ -208,14 +210,14 @@ final class AdminExecutor {
     region.changeRegion(before.with(plan.derived()), region.localState().getState());
     List<Region> created = new ArrayList<>();
     for (int i = 0; i < plan.regions().size(); i++) {
-      Region part = plan.regions().get(i);
+      Region splitRegion = plan.regions().get(i);
       if (i == plan.derivedIndex()) {
         continue;
       }
-      if (create(part, before)) {
-        created.add(part);
+      if (create(splitRegion, before)) {
+        created.add(splitRegion);
       } else {
-        abandon(part);
+        abandon(splitRegion);
       }
     }
     return new AdminOutcome.Split(
@@ -225,22 +227,25 @@ final class AdminExecutor {
   /**
    * Creates the peer of a split region, unless a newer peer of that region is or was on this store.
    */
-  private boolean create(Region part, RegionImage parent) {
-    Peer peer = peerOnStore(part, parent.self().getStoreId());
+  private boolean create(Region splitRegion, RegionImage parent) {
+    Peer peer = peerOnStore(splitRegion, parent.self().getStoreId());
     if (peer == null
-        || context.engine().get(Cf.RAFT, LocalKeys.regionState(part.getId())) != null
-        || !context.directory().claimForSplit(new RegionImage(part, peer))) {
+        || context.engine().get(Cf.RAFT, LocalKeys.regionState(splitRegion.getId())) != null
+        || !context.directory().claimForSplit(new RegionImage(splitRegion, peer))) {
       return false;
     }
     context
         .batch()
         .put(
             Cf.RAFT,
-            LocalKeys.regionState(part.getId()),
-            InitialStates.regionState(part).toByteArray());
+            LocalKeys.regionState(splitRegion.getId()),
+            InitialStates.regionState(splitRegion).toByteArray());
     context
         .batch()
-        .put(Cf.RAFT, LocalKeys.applyState(part.getId()), InitialStates.applyState().toByteArray());
+        .put(
+            Cf.RAFT,
+            LocalKeys.applyState(splitRegion.getId()),
+            InitialStates.applyState().toByteArray());
     return true;
   }
 
@@ -248,12 +253,12 @@ final class AdminExecutor {
    * Gives up a split region that gets no peer here. Its peer was removed or replaced, or PD reused
    * its ID, in which case no snapshot will bring the rows back.
    */
-  private void abandon(Region part) {
+  private void abandon(Region splitRegion) {
     LOG.atWarn()
         .addKeyValue("region_id", region.image().id())
-        .addKeyValue("new_region_id", part.getId())
+        .addKeyValue("new_region_id", splitRegion.getId())
         .log("split region not created: its peer was removed, or its ID is in use on this store");
-    Remnants.keep(context.batch(), Remnants.of(part, 0, 0));
+    Remnants.keep(context.batch(), Remnants.of(splitRegion, 0, 0));
   }
 
   private AdminOutcome flashback(Entry entry, boolean begin, long startTs) {

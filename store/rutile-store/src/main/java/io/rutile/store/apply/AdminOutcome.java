@@ -66,12 +66,13 @@ public sealed interface AdminOutcome {
    *
    * @param context selects the method, see {@link HashMethod}
    */
-  record HashAsked(long index, long term, ByteString context) implements AdminOutcome {}
+  record HashRequested(long index, long term, ByteString context) implements AdminOutcome {}
 
   /**
    * VerifyHash was applied, with the leader's hash of the region's data as of {@code hashedIndex}.
    */
-  record HashTold(long index, long term, long hashedIndex, byte[] hash) implements AdminOutcome {}
+  record HashReceived(long index, long term, long hashedIndex, byte[] hash)
+      implements AdminOutcome {}
 
   /**
    * TransferLeader was applied: the leader has replicated its in-memory locks, and the target peer

@@ -50,10 +50,10 @@ final class AppliedRegion implements EntryReader.Visitor {
   private static final Logger LOG = LoggerFactory.getLogger(AppliedRegion.class);
 
   /** A CommitMerge that is waiting for its source region. */
-  private record Absorbing(Entry entry, CommitMergeRequest request) {}
+  private record PendingMerge(Entry entry, CommitMergeRequest request) {}
 
   /** An entry whose SSTs are being ingested. */
-  private record Ingesting(Entry entry, List<SSTMeta> files) {}
+  private record PendingIngest(Entry entry, List<SSTMeta> files) {}
 
   private final RegionHandle handle;
   private final ApplyContext context;
@@ -68,19 +68,19 @@ final class AppliedRegion implements EntryReader.Visitor {
   private long appliedTerm;
   private long dataIndex;
   private boolean entryChangesData;
-  private long toldTerm;
+  private long reportedTerm;
   private long durableIndex;
   private boolean touched;
-  private AdminOutcome.@Nullable HashAsked hashAsked;
+  private AdminOutcome.@Nullable HashRequested hashAsked;
   private long writes;
   private long writtenBytes;
   private long writtenKeys;
   private final List<AdminOutcome> outcomes = new ArrayList<>();
   private @Nullable List<Modify> observed;
-  private @Nullable Absorbing absorbing;
-  private final List<SSTMeta> named = new ArrayList<>();
-  private @Nullable Ingesting ingesting;
-  private boolean incomplete;
+  private @Nullable PendingMerge pendingMerge;
+  private final List<SSTMeta> ssts = new ArrayList<>();
+  private @Nullable PendingIngest pendingIngest;
+  private boolean paused;
   private final List<Entry> backlog = new ArrayList<>();
 
   AppliedRegion(ApplyCommand.Register start, ApplyContext context) {
@@ -88,11 +88,11 @@ final class AppliedRegion implements EntryReader.Visitor {
     this.context = context;
     this.admin = new AdminExecutor(this, context);
     this.image = start.image();
-    takeOver(start.state());
+    setState(start.state());
     this.truncated = start.truncated();
     this.appliedIndex = start.appliedIndex();
     this.appliedTerm = start.appliedTerm();
-    this.toldTerm = appliedTerm;
+    this.reportedTerm = appliedTerm;
     this.durableIndex = appliedIndex;
     this.dataIndex = appliedIndex;
   }
@@ -122,7 +122,7 @@ final class AppliedRegion implements EntryReader.Visitor {
         pending.add(write);
       }
     }
-    if (incomplete) {
+    if (paused) {
       abandon();
       touch();
     } else {
@@ -131,14 +131,14 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /** Whether an unfinished entry is blocking later ones. */
-  private boolean isHeldUp() {
-    return absorbing != null || ingesting != null;
+  private boolean isBlocked() {
+    return pendingMerge != null || pendingIngest != null;
   }
 
   private void apply(List<Entry> entries) {
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
-      if (isHeldUp()) {
+      if (isBlocked()) {
         backlog.addAll(entries.subList(i, entries.size()));
         break;
       }
@@ -149,13 +149,13 @@ final class AppliedRegion implements EntryReader.Visitor {
       try {
         applyEntry(entry);
       } catch (UnknownEntryException e) {
-        standStill(entry, e);
+        pause(entry, e);
         return;
       }
-      if (!isHeldUp()) {
+      if (!isBlocked()) {
         applied(entry);
       }
-      AdminOutcome.HashAsked asked = hashAsked;
+      AdminOutcome.HashRequested asked = hashAsked;
       if (asked != null) {
         hashAsked = null;
         hash(asked.context());
@@ -210,13 +210,13 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /** Pauses apply until a snapshot replaces the data. */
-  private void standStill(Entry entry, UnknownEntryException why) {
+  private void pause(Entry entry, UnknownEntryException why) {
     LOG.atError()
         .addKeyValue("region_id", image.id())
         .addKeyValue("index", entry.getIndex())
         .addKeyValue("reason", why.getMessage())
         .log("cannot apply Raft entry, apply paused until a snapshot arrives");
-    incomplete = true;
+    paused = true;
     abandon();
     touch();
     context.services().listener().dataMissing(image.id());
@@ -233,28 +233,28 @@ final class AppliedRegion implements EntryReader.Visitor {
 
   /** Whether this region is waiting to merge {@code sourceId}. */
   boolean awaits(long sourceId) {
-    Absorbing merge = absorbing;
+    PendingMerge merge = pendingMerge;
     return merge != null && merge.request().getSource().getId() == sourceId;
   }
 
   /** Commits the merge now that its source has caught up, and resumes apply. */
   void absorb(RegionLocalState source) {
-    Absorbing merge = absorbing;
+    PendingMerge merge = pendingMerge;
     if (merge == null) {
       throw new IllegalStateException(image + " is not waiting for merge source " + source);
     }
-    absorbing = null;
+    pendingMerge = null;
     outcomes.add(admin.commitMerge(merge.entry(), merge.request(), source));
     finish(merge.entry(), null);
     applied(merge.entry());
-    List<Entry> waited = List.copyOf(backlog);
+    List<Entry> deferred = List.copyOf(backlog);
     backlog.clear();
-    apply(waited);
+    apply(deferred);
   }
 
   /** The SSTs that must be ingested before apply can continue. */
   List<SSTMeta> awaitedFiles() {
-    Ingesting files = ingesting;
+    PendingIngest files = pendingIngest;
     return files == null ? List.of() : files.files();
   }
 
@@ -263,16 +263,15 @@ final class AppliedRegion implements EntryReader.Visitor {
    * entry can no longer be replayed.
    */
   void ingested(boolean done) {
-    Ingesting files = ingesting;
+    PendingIngest files = pendingIngest;
     if (files == null) {
       throw new IllegalStateException(image + " has no pending SST ingestion");
     }
-    ingesting = null;
-    List<Entry> waited = List.copyOf(backlog);
+    pendingIngest = null;
+    List<Entry> deferred = List.copyOf(backlog);
     backlog.clear();
     if (!done) {
-      standStill(
-          files.entry(), new UnknownEntryException("the SST to ingest is missing on this store"));
+      pause(files.entry(), new UnknownEntryException("the SST to ingest is missing on this store"));
       return;
     }
     for (SSTMeta file : files.files()) {
@@ -283,7 +282,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     applied(files.entry());
     context.syncNext();
     context.afterWrite(() -> context.services().imports().release(files.files()));
-    apply(waited);
+    apply(deferred);
   }
 
   /** Puts the applied state into the batch that holds the changes it covers. */
@@ -305,7 +304,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   private boolean hasEvent() {
-    return !outcomes.isEmpty() || appliedTerm != toldTerm;
+    return !outcomes.isEmpty() || appliedTerm != reportedTerm;
   }
 
   /** The result to report to the peer after {@link #publish}, or null if the peer polls for it. */
@@ -315,7 +314,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     if (!event && !handle.isFollowed()) {
       return null;
     }
-    toldTerm = appliedTerm;
+    reportedTerm = appliedTerm;
     ApplyResult result =
         new ApplyResult(
             image.id(),
@@ -349,12 +348,12 @@ final class AppliedRegion implements EntryReader.Visitor {
         changed.region().getRegionEpoch().getVersion()
             != image.region().getRegionEpoch().getVersion();
     image = changed;
-    takeOver(state);
+    setState(state);
     context.onRegionChanged();
     context.batch().put(Cf.RAFT, LocalKeys.regionState(image.id()), localState.toByteArray());
   }
 
-  private void takeOver(RegionLocalState state) {
+  private void setState(RegionLocalState state) {
     localState = state;
     merging = state.getState() == PeerState.Merging;
     inFlashback = state.getRegion().getIsInFlashback();
@@ -383,11 +382,11 @@ final class AppliedRegion implements EntryReader.Visitor {
       }
     } else if (command != null) {
       AdminOutcome outcome = admin.execute(entry, reader.header(), command);
-      hashAsked = outcome instanceof AdminOutcome.HashAsked asked ? asked : null;
+      hashAsked = outcome instanceof AdminOutcome.HashRequested asked ? asked : null;
       outcomes.add(outcome);
     } else {
       error = applyRequests(entry, reader);
-      if (ingesting != null) {
+      if (pendingIngest != null) {
         return;
       }
     }
@@ -399,11 +398,11 @@ final class AppliedRegion implements EntryReader.Visitor {
    */
   private boolean beginMerge(Entry entry, RaftRequestHeader header, CommitMergeRequest request) {
     RegionErrorException refusal = admin.refusal(header, AdminCmdType.CommitMerge);
-    if (refusal != null || !MergePlan.areNeighbours(image.region(), request.getSource())) {
+    if (refusal != null || !MergePlan.areAdjacent(image.region(), request.getSource())) {
       outcomes.add(new AdminOutcome.Refused(entry.getIndex(), entry.getTerm(), refusal));
       return false;
     }
-    absorbing = new Absorbing(entry, request);
+    pendingMerge = new PendingMerge(entry, request);
     context
         .services()
         .listener()
@@ -426,7 +425,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     batch.setSavePoint();
     long bytesBefore = writtenBytes;
     long keysBefore = writtenKeys;
-    named.clear();
+    ssts.clear();
     try {
       reader.visit(this);
     } catch (UnknownEntryException e) {
@@ -442,8 +441,8 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
     batch.popSavePoint();
     entryChangesData = true;
-    if (!named.isEmpty()) {
-      ingesting = new Ingesting(entry, List.copyOf(named));
+    if (!ssts.isEmpty()) {
+      pendingIngest = new PendingIngest(entry, List.copyOf(ssts));
     }
     if (observed != null) {
       boolean onePc = (reader.flags() & WriteFlags.ONE_PC) != 0;
@@ -563,7 +562,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     if (refusal != null) {
       throw refusal;
     }
-    named.add(file);
+    ssts.add(file);
   }
 
   private void requireWithin(byte[] dataKey) {

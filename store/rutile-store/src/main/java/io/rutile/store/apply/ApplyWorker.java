@@ -63,7 +63,7 @@ public final class ApplyWorker implements Agent {
     }
     if (worked) {
       context.flush();
-      services.metrics().applyTurn(services.clock().monotonicNanos() - began);
+      services.metrics().applyIteration(services.clock().monotonicNanos() - began);
       event.commit();
     }
     return worked;
@@ -139,10 +139,10 @@ public final class ApplyWorker implements Agent {
   }
 
   private void resume(long regionId) {
-    List<ApplyCommand> waited = held.remove(regionId);
+    List<ApplyCommand> deferred = held.remove(regionId);
     ingestFor(regionId);
-    if (waited != null) {
-      waited.forEach(this::take);
+    if (deferred != null) {
+      deferred.forEach(this::take);
     }
   }
 

@@ -100,14 +100,14 @@ public final class ConsistencyHash {
   }
 
   private void addAll(EngineIterator it, boolean versioned) {
-    byte[] settledRow = null;
+    byte[] finishedRow = null;
     for (; it.valid(); it.next()) {
       byte[] key = it.key();
       byte[] value = it.value();
       if (!versioned || !(isOld(key) || records.mayExpire(value))) {
         add(key, value);
-      } else if (isOld(key) && (settledRow == null || !KeyCodec.isVersionOf(key, settledRow))) {
-        settledRow = KeyCodec.truncateTimestamp(key);
+      } else if (isOld(key) && (finishedRow == null || !KeyCodec.isVersionOf(key, finishedRow))) {
+        finishedRow = KeyCodec.truncateTimestamp(key);
         if (records.isPermanentRawVersion(key, value)) {
           oldRawVersions.update(key);
           oldRawVersions.update(value);
@@ -117,13 +117,13 @@ public final class ConsistencyHash {
   }
 
   private void addWrites(EngineIterator it) {
-    byte[] settledRow = null;
+    byte[] finishedRow = null;
     for (; it.valid(); it.next()) {
       byte[] key = it.key();
       if (!isOld(key)) {
         add(key, it.value());
-      } else if (settledRow == null || !KeyCodec.isVersionOf(key, settledRow)) {
-        settledRow = settles(key, it.value()) ? KeyCodec.truncateTimestamp(key) : null;
+      } else if (finishedRow == null || !KeyCodec.isVersionOf(key, finishedRow)) {
+        finishedRow = addIfVisible(key, it.value()) ? KeyCodec.truncateTimestamp(key) : null;
       }
     }
   }
@@ -132,7 +132,7 @@ public final class ConsistencyHash {
    * Hashes a row's newest remaining record at or below the safe point. Returns whether it hides the
    * older ones.
    */
-  private boolean settles(byte[] key, byte[] value) {
+  private boolean addIfVisible(byte[] key, byte[] value) {
     try {
       records.readWrite(value);
     } catch (CorruptionException e) {

@@ -25,14 +25,14 @@ public final class HashMethod {
    *
    * @param collected the leader's GC safe point
    * @param mixed whether TiKV may have a replica
-   * @param tikvs TiKV's configured method, {@code mvcc} or {@code raw}; TiKV exits if asked for the
-   *     other
+   * @param tikvMethod TiKV's configured method, {@code mvcc} or {@code raw}; TiKV exits if asked
+   *     for the other
    */
-  public static ByteString context(long collected, boolean mixed, String tikvs) {
+  public static ByteString context(long collected, boolean mixed, String tikvMethod) {
     if (!mixed) {
       return ConsistencyHash.context(collected);
     }
-    return tikvs.equals("raw") ? RawHash.CONTEXT : MvccHash.context(collected);
+    return tikvMethod.equals("raw") ? RawHash.CONTEXT : MvccHash.context(collected);
   }
 
   /** The hash, or null if this replica cannot take part. Reads the whole region. */
@@ -42,10 +42,10 @@ public final class HashMethod {
       ByteString context,
       RecordReader records,
       Supplier<OptionalLong> collectedUpTo) {
-    if (RawHash.isAskedBy(context)) {
+    if (RawHash.isSelectedBy(context)) {
       return RawHash.of(data, region);
     }
-    boolean asTikv = MvccHash.isAskedBy(context);
+    boolean asTikv = MvccHash.isSelectedBy(context);
     long safePoint = asTikv ? MvccHash.safePoint(context) : ConsistencyHash.safePoint(context);
     RegionHash hash =
         asTikv

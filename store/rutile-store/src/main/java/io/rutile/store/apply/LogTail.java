@@ -96,19 +96,19 @@ public final class LogTail implements EntryReader.Visitor {
     }
   }
 
-  private void follow(AdminRequest admin, RegionEpoch asked) {
+  private void follow(AdminRequest admin, RegionEpoch requested) {
     AdminCmdType type = admin.getCmdType();
     Epochs.Rule rule = Epochs.ruleOf(type);
-    if ((rule.checksVersion() && asked.getVersion() < minVersion)
-        || (rule.checksConfVer() && asked.getConfVer() < minConfVer)
+    if ((rule.checksVersion() && requested.getVersion() < minVersion)
+        || (rule.checksConfVer() && requested.getConfVer() < minConfVer)
         || (region.getIsInFlashback() && Epochs.isHeldByFlashback(type))) {
       return;
     }
     if (rule.changesVersion()) {
-      minVersion = asked.getVersion() + 1;
+      minVersion = requested.getVersion() + 1;
     }
     if (rule.changesConfVer()) {
-      minConfVer = asked.getConfVer() + 1;
+      minConfVer = requested.getConfVer() + 1;
     }
     if (type == AdminCmdType.PrepareFlashback || type == AdminCmdType.FinishFlashback) {
       region

@@ -12,7 +12,7 @@ public final class MergePlan {
   private MergePlan() {}
 
   /** Whether one begins where the other ends. */
-  public static boolean areNeighbours(Region a, Region b) {
+  public static boolean areAdjacent(Region a, Region b) {
     return isBefore(a, b) || isBefore(b, a);
   }
 

@@ -60,7 +60,7 @@ final class MvccHash {
             .flip());
   }
 
-  static boolean isAskedBy(ByteString context) {
+  static boolean isSelectedBy(ByteString context) {
     return context.size() == CONTEXT_LENGTH
         && context.byteAt(0) == METHOD
         && context.byteAt(1) == 0;
@@ -106,7 +106,7 @@ final class MvccHash {
     byte[] row = order < 0 ? locked : written;
     committedCount = 0;
     if (order >= 0) {
-      for (; writes.valid() && isOf(row, writes.key()); writes.next()) {
+      for (; writes.valid() && isVersionOf(row, writes.key()); writes.next()) {
         addWrite(writes.key(), writes.value());
       }
     }
@@ -115,12 +115,12 @@ final class MvccHash {
         addLock(locks.key(), locks.value());
       }
     }
-    for (; values.valid() && isOf(row, values.key()); values.next()) {
+    for (; values.valid() && isVersionOf(row, values.key()); values.next()) {
       addValue(values.key(), values.value());
     }
   }
 
-  private static boolean isOf(byte @Nullable [] row, byte[] versioned) {
+  private static boolean isVersionOf(byte @Nullable [] row, byte[] versioned) {
     return Arrays.equals(row, KeyCodec.truncateTimestamp(versioned));
   }
 

@@ -22,7 +22,7 @@ final class RawHash {
 
   private RawHash() {}
 
-  static boolean isAskedBy(ByteString context) {
+  static boolean isSelectedBy(ByteString context) {
     return context.equals(CONTEXT);
   }
 

@@ -34,8 +34,8 @@ public record RegionHash(byte[] hash, byte[] ofOlderRelease, boolean isExchanged
   }
 
   /** Whether a leader with the same data could have sent this hash. */
-  public boolean matches(byte[] told) {
-    return Arrays.equals(hash, told) || Arrays.equals(ofOlderRelease, told);
+  public boolean matches(byte[] received) {
+    return Arrays.equals(hash, received) || Arrays.equals(ofOlderRelease, received);
   }
 
   @Override

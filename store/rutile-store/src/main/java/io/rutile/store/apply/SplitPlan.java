@@ -28,30 +28,31 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
    *     each new region has an ID for every peer
    */
   public static SplitPlan of(RegionImage image, BatchSplitRequest request) {
-    List<SplitRequest> parts = request.getRequestsList();
-    checkKeys(image, parts);
+    List<SplitRequest> splits = request.getRequestsList();
+    checkKeys(image, splits);
     Region region = image.region();
     RegionEpoch epoch =
         region.getRegionEpoch().toBuilder()
-            .setVersion(region.getRegionEpoch().getVersion() + parts.size())
+            .setVersion(region.getRegionEpoch().getVersion() + splits.size())
             .build();
     List<ByteString> bounds = new ArrayList<>();
     bounds.add(region.getStartKey());
-    parts.forEach(part -> bounds.add(part.getSplitKey()));
+    splits.forEach(split -> bounds.add(split.getSplitKey()));
     bounds.add(region.getEndKey());
     boolean right = request.getRightDerive();
     List<Region> regions = new ArrayList<>();
     int next = 0;
-    for (int i = 0; i <= parts.size(); i++) {
-      boolean derived = i == (right ? parts.size() : 0);
-      Region.Builder part = derived ? region.toBuilder() : newRegion(region, parts.get(next++));
+    for (int i = 0; i <= splits.size(); i++) {
+      boolean derived = i == (right ? splits.size() : 0);
+      Region.Builder split = derived ? region.toBuilder() : newRegion(region, splits.get(next++));
       regions.add(
-          part.setStartKey(bounds.get(i))
+          split
+              .setStartKey(bounds.get(i))
               .setEndKey(bounds.get(i + 1))
               .setRegionEpoch(epoch)
               .build());
     }
-    return new SplitPlan(List.copyOf(regions), right ? parts.size() : 0);
+    return new SplitPlan(List.copyOf(regions), right ? splits.size() : 0);
   }
 
   public Region derived() {
@@ -59,13 +60,13 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
   }
 
   /** Validates split keys, before IDs are allocated. */
-  public static void checkKeys(RegionImage image, List<SplitRequest> parts) {
-    if (parts.isEmpty()) {
+  public static void checkKeys(RegionImage image, List<SplitRequest> splits) {
+    if (splits.isEmpty()) {
       throw refused("missing split requests");
     }
     byte[] last = image.start();
-    for (SplitRequest part : parts) {
-      byte[] key = part.getSplitKey().toByteArray();
+    for (SplitRequest split : splits) {
+      byte[] key = split.getSplitKey().toByteArray();
       if (key.length == 0) {
         throw refused("missing split key");
       }
@@ -85,18 +86,18 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
     }
   }
 
-  private static Region.Builder newRegion(Region region, SplitRequest part) {
-    if (part.getNewPeerIdsCount() != region.getPeersCount()) {
+  private static Region.Builder newRegion(Region region, SplitRequest split) {
+    if (split.getNewPeerIdsCount() != region.getPeersCount()) {
       throw refused(
           "invalid new peer id count, need "
               + region.getPeersCount()
               + ", but got "
-              + part.getNewPeerIdsCount());
+              + split.getNewPeerIdsCount());
     }
-    Region.Builder created = Region.newBuilder().setId(part.getNewRegionId());
+    Region.Builder created = Region.newBuilder().setId(split.getNewRegionId());
     for (int i = 0; i < region.getPeersCount(); i++) {
       Peer peer = region.getPeers(i);
-      created.addPeers(peer.toBuilder().setId(part.getNewPeerIds(i)));
+      created.addPeers(peer.toBuilder().setId(split.getNewPeerIds(i)));
     }
     return created;
   }

@@ -15,7 +15,7 @@ final class SlowScore {
   private static final double WORST = 100;
   private static final double SLOW_SHARE_MAX = 0.1;
   private static final long RECOVERY_NANOS = 300_000_000_000L;
-  private static final long LOOK_NANOS = 15_000_000_000L;
+  private static final long UPDATE_INTERVAL_NANOS = 15_000_000_000L;
 
   private static final long RECENT_NANOS = 3_000_000_000L;
 
@@ -27,7 +27,7 @@ final class SlowScore {
   private double score = 1;
   private long writes;
   private long slow;
-  private long lookedNanos;
+  private long updatedNanos;
 
   /**
    * @param slowNanos the duration from which a write counts as slow
@@ -35,7 +35,7 @@ final class SlowScore {
    */
   SlowScore(long slowNanos, long nowNanos) {
     this.slowNanos = slowNanos;
-    this.lookedNanos = nowNanos;
+    this.updatedNanos = nowNanos;
   }
 
   /** Records the duration of a log write. */
@@ -74,9 +74,9 @@ final class SlowScore {
    * @param pendingNanos age of the oldest write in flight
    */
   int value(long nowNanos, long pendingNanos) {
-    long elapsed = nowNanos - lookedNanos;
-    if (elapsed >= LOOK_NANOS) {
-      lookedNanos = nowNanos;
+    long elapsed = nowNanos - updatedNanos;
+    if (elapsed >= UPDATE_INTERVAL_NANOS) {
+      updatedNanos = nowNanos;
       boolean stuck = pendingNanos >= slowNanos;
       double share = stuck ? 1 : writes == 0 ? 0 : slow / (double) writes;
       if (share == 0) {

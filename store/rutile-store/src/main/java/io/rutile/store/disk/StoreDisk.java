@@ -47,18 +47,18 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
       if (!isFull(e)) {
         throw e;
       }
-      persistLater(write, e);
+      retryUntilWritten(write, e);
     }
   }
 
-  private void persistLater(Runnable write, EngineException full) {
+  private void retryUntilWritten(Runnable write, EngineException full) {
     if (waiting.getAndIncrement() == 0) {
       LOG.error(
           "disk is full: writes are blocked until space is freed, reads are still served", full);
     }
     try {
       EngineException failure = full;
-      while (!closesMeanwhile()) {
+      while (!awaitClose()) {
         try {
           write.run();
           return;
@@ -77,7 +77,7 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
     }
   }
 
-  private boolean closesMeanwhile() {
+  private boolean awaitClose() {
     try {
       return closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {

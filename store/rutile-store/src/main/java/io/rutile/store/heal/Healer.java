@@ -284,7 +284,7 @@ public final class Healer implements Agent {
       Reread reread = Objects.requireNonNull(rereads.get(corruption));
       if (now - reread.dueNanos() >= 0) {
         scheduleReread(corruption, Math.min(2 * reread.delayNanos(), REREAD_MAX_NANOS));
-        if (readsAgain(corruption)) {
+        if (isReadableAgain(corruption)) {
           clear(corruption);
         }
         return;
@@ -296,7 +296,7 @@ public final class Healer implements Agent {
     rereads.put(corruption, new Reread(parts.clock().monotonicNanos() + delayNanos, delayNanos));
   }
 
-  private boolean readsAgain(Corruption corruption) {
+  private boolean isReadableAgain(Corruption corruption) {
     return switch (corruption) {
       case Corruption.OfFile data -> engine.integrity().recheck(data.file());
       case Corruption.OfMetadata metadata ->

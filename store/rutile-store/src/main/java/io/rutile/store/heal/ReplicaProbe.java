@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads all of a replica's data to check that it is readable. Blocks on disk. */
 final class ReplicaProbe {
-  private static final ReadOptions ONCE = ReadOptions.DEFAULT.withFillCache(false);
+  private static final ReadOptions NO_FILL_CACHE = ReadOptions.DEFAULT.withFillCache(false);
 
   private ReplicaProbe() {}
 
@@ -20,7 +20,7 @@ final class ReplicaProbe {
     byte[] start = DataKeys.of(range.start());
     byte[] end = DataKeys.endOf(range.end());
     for (Cf cf : Cf.data()) {
-      try (EngineIterator entries = engine.iterator(cf, start, end, ONCE)) {
+      try (EngineIterator entries = engine.iterator(cf, start, end, NO_FILL_CACHE)) {
         // Each move loads the value, from a blob file too.
         boolean valid = entries.seekToFirst();
         while (valid) {

@@ -41,7 +41,7 @@ public final class LivenessView {
       List<Long> suspects,
       long downSinceNanos) {}
 
-  private static final Standing STRANGER =
+  private static final Standing UNKNOWN_STORE =
       new Standing(State.PENDING, false, 0, new LeaseBound(), 0, false, List.of(), 0);
 
   private final long incarnation;
@@ -55,7 +55,7 @@ public final class LivenessView {
   }
 
   Standing of(long storeId) {
-    return neighbors.getOrDefault(storeId, STRANGER);
+    return neighbors.getOrDefault(storeId, UNKNOWN_STORE);
   }
 
   boolean shows(Long2ObjectHashMap<Standing> standings) {

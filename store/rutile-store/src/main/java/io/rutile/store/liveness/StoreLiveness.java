@@ -196,10 +196,10 @@ public final class StoreLiveness implements Agent {
     if (ticked) {
       patience.tick(majoritySilenceNanos());
       neighbors.values().forEach(Neighbor::tick);
-      forgetStrangers();
+      forgetUnusedNeighbors();
     }
-    boolean news = (changed || ticked) && publish();
-    if (ticked || news) {
+    boolean urgent = (changed || ticked) && publish();
+    if (ticked || urgent) {
       sendHeartbeats();
     }
     return received || ticked;
@@ -237,7 +237,7 @@ public final class StoreLiveness implements Agent {
   }
 
   /** Stops sending to stores that do not answer and share no region any more. */
-  private void forgetStrangers() {
+  private void forgetUnusedNeighbors() {
     if (!time.hasPassed(forgottenAt, FORGET_INTERVAL.toNanos())) {
       return;
     }
@@ -257,8 +257,8 @@ public final class StoreLiveness implements Agent {
     }
     Long2ObjectHashMap<Standing> standings = newStandings();
     neighbors.forEach((storeId, neighbor) -> standings.put(storeId, neighbor.standing()));
-    boolean news = standingDown != old.isStandingDown();
-    if (!news && old.shows(standings)) {
+    boolean urgent = standingDown != old.isStandingDown();
+    if (!urgent && old.shows(standings)) {
       return false;
     }
     boolean supportChanged = false;
@@ -266,7 +266,7 @@ public final class StoreLiveness implements Agent {
       Standing before = old.of(storeId);
       Standing after = standings.getOrDefault(storeId, before);
       supportChanged |= countedEpoch(before) != countedEpoch(after);
-      news |= before.grantedEpoch() != after.grantedEpoch() || !old.knows(storeId);
+      urgent |= before.grantedEpoch() != after.grantedEpoch() || !old.knows(storeId);
       report(storeId, before.state(), after.state());
     }
     view = new LivenessView(self.incarnation(), standings, standingDown);
@@ -274,7 +274,7 @@ public final class StoreLiveness implements Agent {
       LOG.warn(standingDown ? "store is unfit, giving up its leaders" : "store may lead again");
     }
     host().onViewChanged();
-    return news || supportChanged;
+    return urgent || supportChanged;
   }
 
   private static long countedEpoch(Standing standing) {

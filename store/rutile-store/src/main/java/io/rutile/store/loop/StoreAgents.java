@@ -7,7 +7,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.store.agent.Agent;
-import io.rutile.store.agent.Crew;
+import io.rutile.store.agent.AgentPool;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.agent.Worker;
 import io.rutile.store.apply.ApplyResult;
@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Wires up and runs a store's agents. Built by the thread that opens the store, and thread-safe
- * afterwards. {@link #start} gives them threads, with one shared {@link Crew} for the write path; a
- * simulator calls {@link #turnAll} instead.
+ * afterwards. {@link #start} gives them threads, with one shared {@link AgentPool} for the write
+ * path; a simulator calls {@link #turnAll} instead.
  *
  * <p>The first failure of any agent is fatal: an invariant or the disk is broken, and nothing may
  * be acknowledged after that. If the process survives, as in a test or with other stores in it, all
@@ -62,7 +62,7 @@ public final class StoreAgents implements AutoCloseable {
   private final List<Agent> agents = new ArrayList<>();
   private final List<Agent> writePath = new ArrayList<>();
   private final List<Agent> standalone = new ArrayList<>();
-  private final List<Crew> crews = new ArrayList<>();
+  private final List<AgentPool> pools = new ArrayList<>();
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
   private final Worker reporting = new Worker("store-heartbeat");
@@ -300,11 +300,11 @@ public final class StoreAgents implements AutoCloseable {
 
   public void start() {
     reporter.tick(); // PD schedules nothing before the store's first heartbeat
-    crews.add(new Crew(writePath, context.clock(), this::onFailure));
+    pools.add(new AgentPool(writePath, context.clock(), this::onFailure));
     for (Agent agent : standalone) {
-      crews.add(new Crew(List.of(agent), context.clock(), this::onFailure));
+      pools.add(new AgentPool(List.of(agent), context.clock(), this::onFailure));
     }
-    crews.forEach(Crew::start);
+    pools.forEach(AgentPool::start);
   }
 
   /** Runs one iteration of each permitted agent, in a fixed order. Returns whether any did work. */
@@ -355,10 +355,10 @@ public final class StoreAgents implements AutoCloseable {
     }
     closed = true;
     context.disk().close();
-    if (crews.isEmpty()) {
+    if (pools.isEmpty()) {
       agents.forEach(Agent::close);
     }
-    crews.forEach(crew -> crew.stop(STOP_TIMEOUT));
+    pools.forEach(pool -> pool.stop(STOP_TIMEOUT));
     transport.close();
   }
 }

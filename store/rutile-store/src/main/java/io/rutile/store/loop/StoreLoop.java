@@ -155,7 +155,7 @@ public final class StoreLoop implements Agent, PeerHost {
     if (worked) {
       long ended = store.clock().monotonicNanos();
       store.metrics().processed(ended - began);
-      store.metrics().storeTurn(ended - iterationNanos);
+      store.metrics().storeIteration(ended - iterationNanos);
     }
     return worked;
   }

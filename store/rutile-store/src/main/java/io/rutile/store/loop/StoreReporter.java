@@ -126,7 +126,7 @@ public final class StoreReporter {
     store
         .metrics()
         .snapshots()
-        .underWay(
+        .inFlight(
             store.snapshotRegistry().sendingCount(),
             store.snapshotRegistry().receivingCount(),
             store.snapshotRegistry().installingCount());

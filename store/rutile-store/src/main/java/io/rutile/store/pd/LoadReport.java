@@ -36,23 +36,23 @@ public final class LoadReport {
     long scans = 0;
     long writes = 0;
     for (RegionHandle handle : handles) {
-      RegionLoad.Totals fresh = handle.load().takeUnreported();
-      readBytes += fresh.readBytes();
-      readKeys += fresh.readKeys();
-      writtenBytes += fresh.writtenBytes();
-      writtenKeys += fresh.writtenKeys();
-      gets += fresh.gets();
-      scans += fresh.scans();
-      writes += fresh.writes();
-      if (fresh.readKeys() >= HOT_KEYS_PER_SECOND * span
-          || fresh.readBytes() >= HOT_BYTES_PER_SECOND * span
-          || fresh.reads() >= HOT_QUERIES_PER_SECOND * span) {
+      RegionLoad.Totals delta = handle.load().takeUnreported();
+      readBytes += delta.readBytes();
+      readKeys += delta.readKeys();
+      writtenBytes += delta.writtenBytes();
+      writtenKeys += delta.writtenKeys();
+      gets += delta.gets();
+      scans += delta.scans();
+      writes += delta.writes();
+      if (delta.readKeys() >= HOT_KEYS_PER_SECOND * span
+          || delta.readBytes() >= HOT_BYTES_PER_SECOND * span
+          || delta.reads() >= HOT_QUERIES_PER_SECOND * span) {
         hot.add(
             PeerStat.newBuilder()
                 .setRegionId(handle.regionId())
-                .setReadKeys(fresh.readKeys())
-                .setReadBytes(fresh.readBytes())
-                .setQueryStats(RegionReporter.queries(fresh).toBuilder().clearPut())
+                .setReadKeys(delta.readKeys())
+                .setReadBytes(delta.readBytes())
+                .setQueryStats(RegionReporter.queries(delta).toBuilder().clearPut())
                 .build());
       }
     }

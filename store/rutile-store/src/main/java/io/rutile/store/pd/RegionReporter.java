@@ -189,7 +189,7 @@ public final class RegionReporter {
    * expected one. Otherwise clients could not locate its keys until then. Peers that are pending in
    * the parent lack the new region's data too, and must not be promoted.
    */
-  public void reportPart(Region part, long storeId) {
+  public void reportSplitRegion(Region part, long storeId) {
     List<Peer> pending =
         part.getPeersList().stream()
             .filter(peer ->
@@ -207,7 +207,7 @@ public final class RegionReporter {
     long nowSeconds = wallMillis / MILLIS_PER_SECOND;
     // An empty interval has no rate, so its traffic is left for the next report.
     RegionLoad.Totals totals = nowSeconds == lastReportSeconds ? reported : handle.load().totals();
-    RegionLoad.Totals fresh = totals.since(reported);
+    RegionLoad.Totals delta = totals.since(reported);
     reported = totals;
     reportedPending = pendingPeers(region, status, truncatedIndex);
     RegionHeartbeatRequest.Builder request =
@@ -216,11 +216,11 @@ public final class RegionReporter {
             .setLeader(leader)
             .addAllDownPeers(downPeers(region, status))
             .addAllPendingPeers(reportedPending)
-            .setBytesWritten(fresh.writtenBytes())
-            .setKeysWritten(fresh.writtenKeys())
-            .setBytesRead(fresh.readBytes())
-            .setKeysRead(fresh.readKeys())
-            .setQueryStats(queries(fresh))
+            .setBytesWritten(delta.writtenBytes())
+            .setKeysWritten(delta.writtenKeys())
+            .setBytesRead(delta.readBytes())
+            .setKeysRead(delta.readKeys())
+            .setQueryStats(queries(delta))
             .setInterval(
                 TimeInterval.newBuilder()
                     .setStartTimestamp(lastReportSeconds)

@@ -345,7 +345,7 @@ public final class Peer {
     for (AdminOutcome outcome : result.outcomes()) {
       RegionImage before = replica.image();
       changed |= log.onOutcome(outcome);
-      if (outcome instanceof AdminOutcome.HashTold hash) {
+      if (outcome instanceof AdminOutcome.HashReceived hash) {
         repair.onVerifyHash(hash);
       }
       admin.onApplied(outcome, before);

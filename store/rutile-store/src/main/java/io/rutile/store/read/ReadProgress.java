@@ -95,14 +95,14 @@ public final class ReadProgress {
                 .map(image -> directory.handle(image.id()))
                 .filter(Objects::nonNull)
                 .toList();
-    long least = 0;
+    long min = 0;
     for (RegionHandle handle : handles) {
       ReadView view = handle.view();
       long safeTs = view == null ? 0 : view.safeTs().get();
-      if (safeTs != 0 && (least == 0 || safeTs < least)) {
-        least = safeTs;
+      if (safeTs != 0 && (min == 0 || safeTs < min)) {
+        min = safeTs;
       }
     }
-    return least;
+    return min;
   }
 }

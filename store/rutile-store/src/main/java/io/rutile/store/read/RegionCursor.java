@@ -98,11 +98,11 @@ final class RegionCursor extends InPlaceCursor {
 
   @Override
   public void skip(int count) {
-    EntriesAhead shown = ahead;
-    if (shown != null) {
+    EntriesAhead entriesAhead = ahead;
+    if (entriesAhead != null) {
       entries += count - 1L;
       for (int i = 0; i < count - 1; i++) {
-        bytes += shown.keyLengths()[i] + shown.valueLengths()[i];
+        bytes += entriesAhead.keyLengths()[i] + entriesAhead.valueLengths()[i];
       }
     }
     inner.skip(count);

@@ -65,10 +65,12 @@ public final class Epochs {
     return version == current.version();
   }
 
-  /** Whether an admin command with epoch {@code asked} may run on a region at {@code current}. */
-  public static boolean admits(Rule rule, RegionEpoch asked, RegionEpoch current) {
-    return (!rule.checksVersion() || asked.getVersion() == current.getVersion())
-        && (!rule.checksConfVer() || asked.getConfVer() == current.getConfVer());
+  /**
+   * Whether an admin command with epoch {@code requested} may run on a region at {@code current}.
+   */
+  public static boolean admits(Rule rule, RegionEpoch requested, RegionEpoch current) {
+    return (!rule.checksVersion() || requested.getVersion() == current.getVersion())
+        && (!rule.checksConfVer() || requested.getConfVer() == current.getConfVer());
   }
 
   /** Whether {@code a} is older than {@code b} in version or conf_ver. */

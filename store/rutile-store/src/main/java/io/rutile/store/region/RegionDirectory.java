@@ -95,16 +95,16 @@ public final class RegionDirectory {
    * Claims a region that a split is about to create. Fails if a Raft message has created a newer
    * peer of it.
    */
-  public synchronized boolean claimForSplit(RegionImage part) {
-    RegionHandle held = byId.get(part.id());
-    if (held != null && held.peerId() > part.self().getId()) {
+  public synchronized boolean claimForSplit(RegionImage created) {
+    RegionHandle held = byId.get(created.id());
+    if (held != null && held.peerId() > created.self().getId()) {
       return false;
     }
-    List<RegionImage> snapshot = rangeClaims.get(part.id());
-    if (snapshot != null && !overlap(snapshot, List.of(part))) {
+    List<RegionImage> snapshot = rangeClaims.get(created.id());
+    if (snapshot != null && !overlap(snapshot, List.of(created))) {
       return false; // the region has since moved to other keys, and is being restored there
     }
-    splitClaims.put(part.id(), part);
+    splitClaims.put(created.id(), created);
     return true;
   }
 
@@ -286,12 +286,12 @@ public final class RegionDirectory {
     regions.add(image.region());
     RegionImage at = image;
     while (regions.size() <= MAX_SIBLINGS) {
-      RegionImage neighbour = rightDerive ? before(at) : after(at);
-      if (neighbour == null) {
+      RegionImage neighbor = rightDerive ? before(at) : after(at);
+      if (neighbor == null) {
         break;
       }
-      regions.add(neighbour.region());
-      at = neighbour;
+      regions.add(neighbor.region());
+      at = neighbor;
     }
     return regions;
   }

@@ -157,8 +157,8 @@ public final class RegionLoad {
     if (now.equals(reported)) {
       return Totals.ZERO;
     }
-    Totals fresh = now.since(reported);
+    Totals delta = now.since(reported);
     reported = now;
-    return fresh;
+    return delta;
   }
 }

@@ -26,7 +26,7 @@ public final class SafeTs {
 
   /** Records that {@code ts} is safe once {@code index} is applied. */
   public synchronized void announce(long index, long ts, long epochVersion) {
-    settle();
+    advance();
     if (Long.compareUnsigned(ts, (newest == null ? reached : newest).ts()) > 0) {
       newest = new Announcement(index, ts, epochVersion);
       if (oldest == null) {
@@ -56,12 +56,12 @@ public final class SafeTs {
 
   private Announcement current() {
     if (oldest != null) {
-      settle();
+      advance();
     }
     return reached;
   }
 
-  private synchronized void settle() {
+  private synchronized void advance() {
     Announcement first = oldest;
     if (first == null || newest == null) {
       return;

@@ -40,13 +40,13 @@ final class SplitEstimate {
   /**
    * Up to {@code limit} split keys, ascending.
    *
-   * @param leastRest how many pieces' worth must remain after a split key
+   * @param minRemainder how many pieces' worth must remain after a split key
    */
-  List<byte[]> keys(int limit, double leastRest) {
+  List<byte[]> keys(int limit, double minRemainder) {
     List<byte[]> found = new ArrayList<>();
     byte[] start = DataKeys.of(image.start());
     byte[] end = DataKeys.endOf(image.end());
-    while (found.size() < limit && pieces(start, end) >= 1 + leastRest) {
+    while (found.size() < limit && pieces(start, end) >= 1 + minRemainder) {
       byte[] key = endOfPiece(start, end);
       if (key == null) {
         break;
@@ -81,7 +81,7 @@ final class SplitEstimate {
     byte[] entry = firstKey(low, end);
     return entry == null
         ? null
-        : SplitScan.placeAt(image, entry, SplitScan.userKey(DataKeys.origin(first)));
+        : SplitScan.splitKeyAt(image, entry, SplitScan.userKey(DataKeys.origin(first)));
   }
 
   private double pieces(byte[] start, byte[] end) {

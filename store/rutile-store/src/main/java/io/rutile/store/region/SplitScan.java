@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * an empty range, which is rejected.
  */
 public final class SplitScan {
-  private static final Cf[] FAMILIES = {Cf.DEFAULT, Cf.LOCK, Cf.WRITE};
+  private static final Cf[] DATA_CFS = {Cf.DEFAULT, Cf.LOCK, Cf.WRITE};
   private static final long ESTIMATED_BYTES = 64L << 20;
   private static final int GROUP = 9;
   private static final int TIMESTAMP = 8;
@@ -56,7 +56,7 @@ public final class SplitScan {
     byte[] start = DataKeys.of(image.start());
     byte[] end = DataKeys.endOf(image.end());
     long bytes = 0;
-    for (Cf cf : FAMILIES) {
+    for (Cf cf : DATA_CFS) {
       bytes += engine.approximateSize(cf, start, end);
     }
     long rows = engine.approximateKeys(Cf.WRITE, start, end);
@@ -73,10 +73,10 @@ public final class SplitScan {
     }
     if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATED_BYTES) {
       // As in a scan, the last two pieces together must exceed the maximum, less the error.
-      double leastRest = 0.9 * config.regionMaxBytes() / config.regionSplitBytes() - 1;
+      double minRemainder = 0.9 * config.regionMaxBytes() / config.regionSplitBytes() - 1;
       List<byte[]> estimated =
           new SplitEstimate(engine, image, config.regionSplitBytes(), config.regionSplitKeys())
-              .keys(config.batchSplitLimit(), Math.max(leastRest, 0.1));
+              .keys(config.batchSplitLimit(), Math.max(minRemainder, 0.1));
       if (!estimated.isEmpty()) {
         return new Result(bytes, keys, estimated, List.of());
       }
@@ -128,7 +128,7 @@ public final class SplitScan {
   }
 
   /** The split key at an entry; null unless it is after {@code first} and inside the region. */
-  static byte @Nullable [] placeAt(RegionImage image, byte[] key, byte[] first) {
+  static byte @Nullable [] splitKeyAt(RegionImage image, byte[] key, byte[] first) {
     byte[] splitKey = userKey(DataKeys.origin(key));
     return Bytes.compare(splitKey, first) > 0 && image.contains(splitKey) ? splitKey : null;
   }
@@ -136,8 +136,8 @@ public final class SplitScan {
   /** Cuts a region into pieces, ending each as soon as it reaches the target size. */
   private static final class Cut {
     private final RegionImage image;
-    private final long partBytes;
-    private final long partKeys;
+    private final long pieceBytes;
+    private final long pieceKeys;
     private final List<byte[]> found = new ArrayList<>();
     private int limit = Integer.MAX_VALUE;
 
@@ -156,11 +156,11 @@ public final class SplitScan {
 
     private long keys;
 
-    Cut(RegionImage image, long partBytes, long partKeys) {
+    Cut(RegionImage image, long pieceBytes, long pieceKeys) {
       this.image = image;
       this.first = image.start();
-      this.partBytes = partBytes;
-      this.partKeys = partKeys;
+      this.pieceBytes = pieceBytes;
+      this.pieceKeys = pieceKeys;
     }
 
     List<byte[]> of(KvEngine engine) {
@@ -174,10 +174,10 @@ public final class SplitScan {
     private boolean add(Cf cf, byte[] key, int valueBytes) {
       int entryBytes = key.length + valueBytes;
       int entryKeys = cf == Cf.WRITE ? 1 : 0;
-      boolean full = bytes + entryBytes > partBytes || keys + entryKeys > partKeys;
-      byte[] place = full && found.size() < limit ? placeAt(image, key, first) : null;
-      if (place != null) {
-        found.add(place);
+      boolean full = bytes + entryBytes > pieceBytes || keys + entryKeys > pieceKeys;
+      byte[] candidate = full && found.size() < limit ? splitKeyAt(image, key, first) : null;
+      if (candidate != null) {
+        found.add(candidate);
         bytes = 0;
         keys = 0;
       }
@@ -190,7 +190,7 @@ public final class SplitScan {
     }
 
     private boolean lastIsLarge() {
-      return bytes >= maxBytes - partBytes || keys >= maxKeys - partKeys;
+      return bytes >= maxBytes - pieceBytes || keys >= maxKeys - pieceKeys;
     }
   }
 
@@ -200,15 +200,15 @@ public final class SplitScan {
    * every other one when there are too many.
    */
   private static final class Middle {
-    private static final int MOST_PLACES = 1024;
+    private static final int MAX_CANDIDATES = 1024;
 
     /**
      * @param before the region's bytes before the key
      */
-    private record Place(byte[] key, long before) {}
+    private record Candidate(byte[] key, long before) {}
 
     private final RegionImage image;
-    private final List<Place> places = new ArrayList<>();
+    private final List<Candidate> candidates = new ArrayList<>();
     private long distance = 1;
     private long bytes;
 
@@ -218,14 +218,14 @@ public final class SplitScan {
 
     List<byte[]> of(KvEngine engine) {
       walk(engine, image, this::add);
-      if (places.isEmpty()) {
+      if (candidates.isEmpty()) {
         return List.of();
       }
-      byte[] first = userKey(DataKeys.origin(places.getFirst().key()));
+      byte[] first = userKey(DataKeys.origin(candidates.getFirst().key()));
       byte[] nearest = null;
-      for (Place place : places) {
-        byte[] key = placeAt(image, place.key(), first);
-        if (key != null && (nearest == null || place.before() <= bytes / 2)) {
+      for (Candidate candidate : candidates) {
+        byte[] key = splitKeyAt(image, candidate.key(), first);
+        if (key != null && (nearest == null || candidate.before() <= bytes / 2)) {
           nearest = key;
         }
       }
@@ -233,14 +233,14 @@ public final class SplitScan {
     }
 
     private boolean add(Cf cf, byte[] key, int valueBytes) {
-      if (places.isEmpty() || bytes - places.getLast().before() >= distance) {
-        places.add(new Place(key, bytes));
+      if (candidates.isEmpty() || bytes - candidates.getLast().before() >= distance) {
+        candidates.add(new Candidate(key, bytes));
       }
       bytes += key.length + valueBytes;
-      if (places.size() > MOST_PLACES) {
-        distance = Math.max(distance * 2, bytes / MOST_PLACES);
-        for (int i = places.size() - 1; i > 0; i -= 2) {
-          places.remove(i);
+      if (candidates.size() > MAX_CANDIDATES) {
+        distance = Math.max(distance * 2, bytes / MAX_CANDIDATES);
+        for (int i = candidates.size() - 1; i > 0; i -= 2) {
+          candidates.remove(i);
         }
       }
       return true;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the records of a stopped store. */
 public final class StoreRecords {
-  private static final int CHECKED_AT_ONCE_BYTES = 4 << 20;
+  private static final int READ_BATCH_BYTES = 4 << 20;
 
   private final KvEngine engine;
   private final RaftLog log;
@@ -94,7 +94,7 @@ public final class StoreRecords {
   /** The regions whose local peer could not start, each with the reason. */
   public Map<Long, String> badRegions() {
     Map<Long, String> bad = new TreeMap<>();
-    Map<Long, Region> sound = new LinkedHashMap<>();
+    Map<Long, Region> healthy = new LinkedHashMap<>();
     long storeId = ident().getStoreId();
     for (RegionLocalState state : regions()) {
       if (state.getState() == PeerState.Tombstone
@@ -103,14 +103,14 @@ public final class StoreRecords {
         continue; // gone, or the next start installs its snapshot or finishes its removal
       }
       Region region = state.getRegion();
-      String reason = damage(state, storeId);
-      for (Region other : sound.values()) {
+      String reason = findProblem(state, storeId);
+      for (Region other : healthy.values()) {
         if (reason == null && overlap(region, other)) {
           reason = "its range overlaps region " + other.getId();
         }
       }
       if (reason == null) {
-        sound.put(region.getId(), region);
+        healthy.put(region.getId(), region);
       } else {
         bad.put(region.getId(), reason);
       }
@@ -135,7 +135,7 @@ public final class StoreRecords {
     return null;
   }
 
-  private @Nullable String damage(RegionLocalState state, long storeId) {
+  private @Nullable String findProblem(RegionLocalState state, long storeId) {
     Region region = state.getRegion();
     long id = region.getId();
     if (peerOn(storeId, region) == null) {
@@ -173,7 +173,7 @@ public final class StoreRecords {
   private void readLog(long regionId, long first, long last) {
     long next = first;
     while (next <= last) {
-      List<byte[]> entries = log.entries(regionId, next, last + 1, CHECKED_AT_ONCE_BYTES);
+      List<byte[]> entries = log.entries(regionId, next, last + 1, READ_BATCH_BYTES);
       for (byte[] raw : entries) {
         Entry entry =
             LocalRecords.parse(Entry.parser(), raw, "entry " + next + " of region " + regionId);

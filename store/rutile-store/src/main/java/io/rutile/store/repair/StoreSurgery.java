@@ -62,7 +62,7 @@ public final class StoreSurgery {
     }
     List<Change> changes = new ArrayList<>();
     try (WriteBatch batch = engine.newWriteBatch()) {
-      for (RegionLocalState state : chosen(regionIds)) {
+      for (RegionLocalState state : liveRegions(regionIds)) {
         List<Peer> before = state.getRegion().getPeersList();
         List<Peer> after = survivors(before, failed, promoteLearner);
         if (!after.equals(before)) {
@@ -92,7 +92,7 @@ public final class StoreSurgery {
   }
 
   /** The given regions, or all if null, without tombstones. */
-  private List<RegionLocalState> chosen(@Nullable Set<Long> regionIds) {
+  private List<RegionLocalState> liveRegions(@Nullable Set<Long> regionIds) {
     List<RegionLocalState> states = records.regions();
     if (regionIds == null) {
       states.removeIf(state -> state.getState() == PeerState.Tombstone);
@@ -120,7 +120,7 @@ public final class StoreSurgery {
    */
   public List<Long> unappliedMemberChanges(@Nullable Set<Long> regionIds) {
     List<Long> found = new ArrayList<>();
-    for (RegionLocalState state : chosen(regionIds)) {
+    for (RegionLocalState state : liveRegions(regionIds)) {
       long id = state.getRegion().getId();
       RaftApplyState apply = records.region(id).apply();
       long index = apply == null ? Long.MAX_VALUE : apply.getAppliedIndex() + 1;
@@ -146,7 +146,7 @@ public final class StoreSurgery {
   public List<Long> dropUnappliedLog(@Nullable Set<Long> regionIds) {
     List<Long> cut = new ArrayList<>();
     RaftLogBatch batch = log.newBatch();
-    for (RegionLocalState state : chosen(regionIds)) {
+    for (RegionLocalState state : liveRegions(regionIds)) {
       long id = state.getRegion().getId();
       RaftApplyState apply = records.region(id).apply();
       if (apply == null) {
@@ -187,7 +187,7 @@ public final class StoreSurgery {
    */
   public void tombstone(List<Region> regions) {
     long storeId = records.ident().getStoreId();
-    List<RegionLocalState> buried = new ArrayList<>();
+    List<RegionLocalState> tombstones = new ArrayList<>();
     for (Region region : regions) {
       long id = region.getId();
       RegionLocalState here = records.region(id).local();
@@ -209,23 +209,23 @@ public final class StoreSurgery {
                 + region.getRegionEpoch().getConfVer()
                 + ", which is not newer than this store's: remove the peer through PD first");
       }
-      buried.add(here.toBuilder().setRegion(region).build());
+      tombstones.add(here.toBuilder().setRegion(region).build());
     }
-    bury(buried);
+    writeTombstones(tombstones);
   }
 
   /** Tombstones regions without consulting PD, and deletes their data. */
   public void tombstoneByForce(Set<Long> regionIds) {
-    bury(chosen(regionIds));
+    writeTombstones(liveRegions(regionIds));
   }
 
   /**
    * Writes the given states as tombstones. A region's data is kept if it overlaps another live
    * region on this store.
    */
-  private void bury(List<RegionLocalState> regions) {
+  private void writeTombstones(List<RegionLocalState> regions) {
     Set<Long> ids = Set.copyOf(regions.stream().map(state -> state.getRegion().getId()).toList());
-    List<RegionLocalState> others = chosen(null);
+    List<RegionLocalState> others = liveRegions(null);
     others.removeIf(state -> ids.contains(state.getRegion().getId()));
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (RegionLocalState state : regions) {
@@ -279,7 +279,7 @@ public final class StoreSurgery {
     if (records.region(id).local() != null || records.region(id).raft() != null) {
       throw new SurgeryException("region " + id + " already exists on this store");
     }
-    for (RegionLocalState other : chosen(null)) {
+    for (RegionLocalState other : liveRegions(null)) {
       if (StoreRecords.overlap(region, other.getRegion())) {
         throw new SurgeryException(
             "region " + other.getRegion().getId() + " on this store overlaps that range");

@@ -13,7 +13,7 @@ public final class LoopMetrics {
   private static final String TYPE = "type";
 
   /** The sampling interval for key and value sizes; a power of two. */
-  private static final int MEASURED_PAIRS = 64;
+  private static final int SIZE_SAMPLE_INTERVAL = 64;
 
   private final CompatCounter.Child readies;
   private final CompatCounter.Child messages;
@@ -23,16 +23,16 @@ public final class LoopMetrics {
   private final CompatCounter dropped;
   private final CompatCounter proposals;
   private final Histogram.Child peers;
-  private final Histogram.Child proposalsAtOnce;
+  private final Histogram.Child proposalBatchSize;
   private final Histogram.Child proposalBytes;
   private final Histogram.Child logWait;
-  private final Histogram.Child logGathering;
+  private final Histogram.Child logBatchBuild;
   private final Histogram.Child keyBytes;
   private final Histogram.Child valueBytes;
   private final Histogram.Child splitCheck;
   private final CompatCounter splitChecks;
   private final CompatCounter loadSplits;
-  private final CompatCounter cutsSkipped;
+  private final CompatCounter logGcSkipped;
 
   public LoopMetrics(MetricRegistry registry) {
     CompatCounter handled =
@@ -59,7 +59,7 @@ public final class LoopMetrics {
                 Histogram.exponentialBuckets(1, 2, 20),
                 TYPE)
             .labels("store");
-    proposalsAtOnce =
+    proposalBatchSize =
         sizes(
             registry,
             "tikv_raftstore_apply_proposal",
@@ -78,7 +78,7 @@ public final class LoopMetrics {
             registry,
             "tikv_raftstore_store_write_task_wait_duration_secs",
             "Time that entries wait for the Raft log writer.");
-    logGathering =
+    logBatchBuild =
         StoreMetrics.seconds(
             registry,
             "tikv_raftstore_store_write_handle_msg_duration_secs",
@@ -96,12 +96,12 @@ public final class LoopMetrics {
     for (LoadEvent event : LoadEvent.values()) {
       loadSplits.labels(event.label);
     }
-    cutsSkipped =
+    logGcSkipped =
         registry.counter(
             "tikv_raftstore_raft_log_gc_skipped",
             "Raft log GC runs that were skipped, by reason.",
             "reason");
-    cutsSkipped.labels("threshold_limit");
+    logGcSkipped.labels("threshold_limit");
   }
 
   private static Histogram.Child sizes(MetricRegistry registry, String name, String help) {
@@ -143,8 +143,8 @@ public final class LoopMetrics {
   }
 
   /** Records the number of entries that a region proposes in one batch. */
-  public void proposedAtOnce(int entries) {
-    proposalsAtOnce.observe(entries);
+  public void proposedBatch(int entries) {
+    proposalBatchSize.observe(entries);
   }
 
   /** Records the size of a proposed entry. */
@@ -164,7 +164,7 @@ public final class LoopMetrics {
 
   /** Records how long the log writer took to build a batch. */
   public void logGathered(long nanos) {
-    logGathering.observeNanos(nanos);
+    logBatchBuild.observeNanos(nanos);
   }
 
   /**
@@ -173,9 +173,9 @@ public final class LoopMetrics {
    * @param count how many puts the worker has applied before
    */
   public void written(long count, int keySize, int valueSize) {
-    if ((count & MEASURED_PAIRS - 1) == 0) {
-      keyBytes.observe(keySize, MEASURED_PAIRS);
-      valueBytes.observe(valueSize, MEASURED_PAIRS);
+    if ((count & SIZE_SAMPLE_INTERVAL - 1) == 0) {
+      keyBytes.observe(keySize, SIZE_SAMPLE_INTERVAL);
+      valueBytes.observe(valueSize, SIZE_SAMPLE_INTERVAL);
     }
   }
 
@@ -190,7 +190,7 @@ public final class LoopMetrics {
   }
 
   /** Counts a log GC that was skipped because too few entries could be compacted. */
-  public void cutSkipped() {
-    cutsSkipped.labels("threshold_limit").increment();
+  public void logGcSkipped() {
+    logGcSkipped.labels("threshold_limit").increment();
   }
 }

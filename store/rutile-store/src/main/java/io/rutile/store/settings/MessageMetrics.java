@@ -17,7 +17,7 @@ public final class MessageMetrics {
   private final CompatCounter storesDown;
   private final CompatCounter.Child flushes;
   private final CompatCounter.Child received;
-  private final Histogram.Child receivedAtOnce;
+  private final Histogram.Child receivedBatchSize;
 
   public MessageMetrics(MetricRegistry registry) {
     CompatCounter sent =
@@ -51,7 +51,7 @@ public final class MessageMetrics {
             .counter(
                 "tikv_server_raft_message_recv_total", "Total number of raft messages received")
             .labels();
-    receivedAtOnce =
+    receivedBatchSize =
         registry
             .histogram(
                 "tikv_server_raft_message_batch_size",
@@ -67,7 +67,7 @@ public final class MessageMetrics {
   /** Records a batch of messages from one store. */
   public void received(int count) {
     received.add(count);
-    receivedAtOnce.observe(count);
+    receivedBatchSize.observe(count);
   }
 
   private static CompatCounter.@Nullable Child[] byType(CompatCounter sent, String status) {

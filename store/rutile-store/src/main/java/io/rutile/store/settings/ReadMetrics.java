@@ -10,10 +10,10 @@ public final class ReadMetrics {
 
   private final CompatCounter.Child local;
   private final CompatCounter.Child indexes;
-  private final CompatCounter.Child staleAsked;
-  private final CompatCounter.Child staleGiven;
+  private final CompatCounter.Child staleReceived;
+  private final CompatCounter.Child staleExecuted;
   private final CompatCounter.Child followerAsked;
-  private final CompatCounter.Child followerGiven;
+  private final CompatCounter.Child followerExecuted;
   private final CompatCounter waits;
 
   ReadMetrics(MetricRegistry registry) {
@@ -26,12 +26,13 @@ public final class ReadMetrics {
         .share(local);
     registry.readings(
         sink -> sink.put(PREFIX + "received_requests", Map.of(), local.get() + indexes.get()));
-    staleAsked = count(registry, "received_stale_read_requests", "Stale read requests received.");
-    staleGiven =
+    staleReceived =
+        count(registry, "received_stale_read_requests", "Stale read requests received.");
+    staleExecuted =
         count(registry, "executed_stale_read_requests", "Stale read requests served locally.");
     followerAsked =
         count(registry, "received_follower_read_requests", "Follower read requests received.");
-    followerGiven =
+    followerExecuted =
         count(registry, "executed_follower_read_requests", "Follower read requests served.");
     waits =
         registry.counter(
@@ -57,8 +58,8 @@ public final class ReadMetrics {
 
   /** Counts a stale read, and whether it was served locally. */
   public void stale(boolean served) {
-    staleAsked.increment();
-    staleGiven.add(served ? 1 : 0);
+    staleReceived.increment();
+    staleExecuted.add(served ? 1 : 0);
   }
 
   /** Counts a follower read. */
@@ -67,7 +68,7 @@ public final class ReadMetrics {
   }
 
   public void followerServed() {
-    followerGiven.increment();
+    followerExecuted.increment();
   }
 
   /** Counts a read that has to go through the store loop. */

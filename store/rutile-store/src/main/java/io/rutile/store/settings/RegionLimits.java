@@ -13,23 +13,23 @@ public final class RegionLimits {
   static final String MAX_KEYS = "coprocessor.region-max-keys";
   static final String SPLIT_KEYS = "coprocessor.region-split-keys";
 
-  private static final double KEYS_A_BYTE = 10_000.0 / (1 << 20);
+  private static final double KEYS_PER_BYTE = 10_000.0 / (1 << 20);
 
   private RegionLimits() {}
 
   /**
    * The limits by key, as TiKV derives them.
    *
-   * @param open the keys that are not set explicitly
+   * @param unset the keys that are not set explicitly
    */
-  public static Map<String, String> derived(Split split, Set<String> open) {
-    long byBytes = Math.max(1, (long) (split.regionSplitBytes() * KEYS_A_BYTE));
-    long fitting = open.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, split.regionMaxKeys());
-    long splitKeys = open.contains(SPLIT_KEYS) ? fitting : split.regionSplitKeys();
+  public static Map<String, String> derived(Split split, Set<String> unset) {
+    long byBytes = Math.max(1, (long) (split.regionSplitBytes() * KEYS_PER_BYTE));
+    long fitting = unset.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, split.regionMaxKeys());
+    long splitKeys = unset.contains(SPLIT_KEYS) ? fitting : split.regionSplitKeys();
     return Map.of(
-        MAX_SIZE, andAHalf(split.regionSplitBytes()) + "",
+        MAX_SIZE, plusHalf(split.regionSplitBytes()) + "",
         SPLIT_KEYS, splitKeys + "",
-        MAX_KEYS, andAHalf(splitKeys) + "");
+        MAX_KEYS, plusHalf(splitKeys) + "");
   }
 
   /**
@@ -39,19 +39,19 @@ public final class RegionLimits {
   public static Map<String, String> grown(Split before, Split after) {
     Map<String, String> maxima = new LinkedHashMap<>();
     if (follows(before.regionMaxBytes(), before.regionSplitBytes(), after.regionSplitBytes())) {
-      maxima.put(MAX_SIZE, andAHalf(after.regionSplitBytes()) + "");
+      maxima.put(MAX_SIZE, plusHalf(after.regionSplitBytes()) + "");
     }
     if (follows(before.regionMaxKeys(), before.regionSplitKeys(), after.regionSplitKeys())) {
-      maxima.put(MAX_KEYS, andAHalf(after.regionSplitKeys()) + "");
+      maxima.put(MAX_KEYS, plusHalf(after.regionSplitKeys()) + "");
     }
     return maxima;
   }
 
-  private static boolean follows(long maximum, long partBefore, long partAfter) {
-    return maximum == andAHalf(partBefore) && partAfter > maximum;
+  private static boolean follows(long maximum, long splitBefore, long splitAfter) {
+    return maximum == plusHalf(splitBefore) && splitAfter > maximum;
   }
 
-  private static long andAHalf(long amount) {
+  private static long plusHalf(long amount) {
     return amount + Math.min(amount / 2, Long.MAX_VALUE - amount);
   }
 

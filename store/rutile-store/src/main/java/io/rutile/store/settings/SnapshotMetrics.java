@@ -10,14 +10,14 @@ public final class SnapshotMetrics {
   private static final String GENERATE = "generate";
   private static final String APPLY = "apply";
 
-  private final Histogram.Child making;
-  private final Histogram.Child installing;
-  private final Histogram.Child makingWait;
+  private final Histogram.Child generateDuration;
+  private final Histogram.Child applyDuration;
+  private final Histogram.Child generateWait;
   private final Histogram.Child sending;
   private final Histogram.Child sizes;
-  private final Gauge underWay;
+  private final Gauge inFlight;
   private final Gauge.Child toInstall;
-  private final CompatCounter made;
+  private final CompatCounter generated;
   private final CompatCounter.Child sent;
   private final CompatCounter.Child received;
 
@@ -28,9 +28,9 @@ public final class SnapshotMetrics {
             "Time to generate or apply a region snapshot.",
             Histogram.exponentialBuckets(0.0005, 2.0, 20),
             "type");
-    making = seconds.labels(GENERATE);
-    installing = seconds.labels(APPLY);
-    makingWait =
+    generateDuration = seconds.labels(GENERATE);
+    applyDuration = seconds.labels(APPLY);
+    generateWait =
         StoreMetrics.seconds(
             registry,
             "tikv_raftstore_snapshot_generation_wait_duration_seconds",
@@ -49,7 +49,7 @@ public final class SnapshotMetrics {
                 "Size of sent snapshots, in bytes.",
                 Histogram.exponentialBuckets(1024.0, 2.0, 31))
             .labels();
-    underWay =
+    inFlight =
         registry.gauge(
             "tikv_raftstore_snapshot_traffic_total", "Snapshots being sent or received.", "type");
     toInstall =
@@ -58,15 +58,15 @@ public final class SnapshotMetrics {
                 "tikv_raftstore_snapshot_pending_applies",
                 "Snapshots received and waiting to be applied.")
             .labels();
-    made =
+    generated =
         registry.counter(
             "tikv_raftstore_snapshot_total",
             "Snapshots processed, by type and status.",
             "type",
             "status");
     for (String type : new String[] {GENERATE, APPLY}) {
-      made.labels(type, "success");
-      made.labels(type, "fail");
+      generated.labels(type, "success");
+      generated.labels(type, "fail");
     }
     CompatCounter tasks =
         registry.counter(
@@ -76,23 +76,23 @@ public final class SnapshotMetrics {
   }
 
   /** Records how long a snapshot request waited for generation to start. */
-  public void makes(long waitedNanos) {
-    makingWait.observeNanos(waitedNanos);
+  public void generationStarted(long waitedNanos) {
+    generateWait.observeNanos(waitedNanos);
   }
 
-  public void made(long nanos, long bytes) {
-    making.observeNanos(nanos);
+  public void generated(long nanos, long bytes) {
+    generateDuration.observeNanos(nanos);
     sizes.observe(bytes);
-    made.labels(GENERATE, "success").increment();
+    generated.labels(GENERATE, "success").increment();
   }
 
-  public void notMade() {
-    made.labels(GENERATE, "fail").increment();
+  public void generationFailed() {
+    generated.labels(GENERATE, "fail").increment();
   }
 
   public void installed(long nanos) {
-    installing.observeNanos(nanos);
-    made.labels(APPLY, "success").increment();
+    applyDuration.observeNanos(nanos);
+    generated.labels(APPLY, "success").increment();
     received.increment();
   }
 
@@ -103,10 +103,10 @@ public final class SnapshotMetrics {
   }
 
   /** Sets the number of snapshots in each stage. */
-  public void underWay(int sendingNow, int receivingNow, int applyingNow) {
-    underWay.labels("sending").set(sendingNow);
-    underWay.labels("receiving").set(receivingNow);
-    underWay.labels("applying").set(applyingNow);
+  public void inFlight(int sendingNow, int receivingNow, int applyingNow) {
+    inFlight.labels("sending").set(sendingNow);
+    inFlight.labels("receiving").set(receivingNow);
+    inFlight.labels("applying").set(applyingNow);
     toInstall.set(applyingNow);
   }
 }

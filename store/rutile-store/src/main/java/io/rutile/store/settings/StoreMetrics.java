@@ -39,8 +39,8 @@ public final class StoreMetrics {
   private final Gauge.Child leaders;
   private final Gauge.Child awake;
   private final Gauge.Child hibernated;
-  private final Histogram.Child storeTurn;
-  private final Histogram.Child applyTurn;
+  private final Histogram.Child storeIteration;
+  private final Histogram.Child applyIteration;
   private final Histogram.Child ready;
   private final Histogram.Child tick;
   private final Histogram.Child requestWait;
@@ -73,12 +73,12 @@ public final class StoreMetrics {
     loops = new LoopMetrics(registry);
     snapshots = new SnapshotMetrics(registry);
     reads = new ReadMetrics(registry);
-    storeTurn =
+    storeIteration =
         seconds(
             registry,
             "tikv_raftstore_store_duration_secs",
             "Duration of a raftstore loop iteration.");
-    applyTurn =
+    applyIteration =
         seconds(
             registry, "tikv_raftstore_apply_duration_secs", "Duration of an apply loop iteration.");
     Histogram process =
@@ -233,8 +233,8 @@ public final class StoreMetrics {
             "Duration of a raftstore or apply loop iteration.",
             LOG_SECONDS,
             "type");
-    polls.share(storeTurn, "store");
-    polls.share(applyTurn, "apply");
+    polls.share(storeIteration, "store");
+    polls.share(applyIteration, "apply");
     registry
         .histogram(
             "tikv_raftstore_store_write_loop_duration_seconds",
@@ -299,8 +299,8 @@ public final class StoreMetrics {
   }
 
   /** Records the duration of a store loop iteration that had work. */
-  public void storeTurn(long nanos) {
-    storeTurn.observeNanos(nanos);
+  public void storeIteration(long nanos) {
+    storeIteration.observeNanos(nanos);
   }
 
   /** Records the time that a store loop spent handling its peers' Readies. */
@@ -313,8 +313,8 @@ public final class StoreMetrics {
     tick.observeNanos(nanos);
   }
 
-  public void applyTurn(long nanos) {
-    applyTurn.observeNanos(nanos);
+  public void applyIteration(long nanos) {
+    applyIteration.observeNanos(nanos);
   }
 
   /** Records the time from a write's arrival to its proposal. */

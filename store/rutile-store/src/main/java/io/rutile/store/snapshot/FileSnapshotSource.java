@@ -54,7 +54,7 @@ public final class FileSnapshotSource implements SnapshotSource {
 
   /** That release lists only non-empty CFs, and expects an SST for each. */
   @Override
-  public RaftSnapshotData toFirstForm() {
+  public RaftSnapshotData toLegacyFormat() {
     SnapshotMeta.Builder meta = data.getMeta().toBuilder().clearCfFiles();
     files.clear();
     long total = 0;
@@ -62,7 +62,7 @@ public final class FileSnapshotSource implements SnapshotSource {
       Path file = part.path();
       SnapshotCFFile described = part.described();
       if (PlainFile.is(engine.files(), file)) {
-        Cf cf = SnapshotFiles.familyOf(described);
+        Cf cf = SnapshotFiles.cfOf(described);
         file = toSst(cf, file);
         described = SnapshotFiles.describe(engine.files(), file, cf);
       }

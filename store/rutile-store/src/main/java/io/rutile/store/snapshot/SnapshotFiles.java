@@ -83,11 +83,11 @@ public final class SnapshotFiles {
   static List<Part> parts(Path directory, Kind kind, String key, List<SnapshotCFFile> described) {
     Map<Cf, Integer> total = new EnumMap<>(Cf.class);
     List<SnapshotCFFile> filled = described.stream().filter(file -> file.getSize() > 0).toList();
-    filled.forEach(file -> total.merge(familyOf(file), 1, Integer::sum));
+    filled.forEach(file -> total.merge(cfOf(file), 1, Integer::sum));
     Map<Cf, Integer> count = new EnumMap<>(Cf.class);
     List<Part> parts = new ArrayList<>();
     for (SnapshotCFFile file : filled) {
-      Cf cf = familyOf(file);
+      Cf cf = cfOf(file);
       int of = total.getOrDefault(cf, 1);
       int number = count.merge(cf, 1, Integer::sum);
       String part = of == 1 ? "" : partName(number, of);
@@ -135,7 +135,7 @@ public final class SnapshotFiles {
 
   /** Checks a file's size and checksum against the sender's metadata. */
   static void verify(DataFiles files, Path file, SnapshotCFFile wanted) {
-    SnapshotCFFile found = describe(files, file, familyOf(wanted));
+    SnapshotCFFile found = describe(files, file, cfOf(wanted));
     if (found.getSize() != wanted.getSize() || found.getChecksum() != wanted.getChecksum()) {
       throw new SnapshotException(
           file
@@ -171,7 +171,7 @@ public final class SnapshotFiles {
     }
   }
 
-  static Cf familyOf(SnapshotCFFile file) {
+  static Cf cfOf(SnapshotCFFile file) {
     return Cf.ofWireName(file.getCf())
         .filter(cf -> cf != Cf.RAFT)
         .orElseThrow(() ->
@@ -185,11 +185,11 @@ public final class SnapshotFiles {
    *     a negative size
    */
   static List<SnapshotCFFile> filesOf(RaftSnapshotData data) {
-    Set<Cf> families = EnumSet.noneOf(Cf.class);
+    Set<Cf> cfs = EnumSet.noneOf(Cf.class);
     Cf last = Cf.RAFT;
     for (SnapshotCFFile file : data.getMeta().getCfFilesList()) {
-      Cf cf = familyOf(file);
-      if (!families.add(cf) && cf != last) {
+      Cf cf = cfOf(file);
+      if (!cfs.add(cf) && cf != last) {
         throw new SnapshotException(
             "snapshot metadata lists column family " + file.getCf() + " twice");
       }
@@ -208,7 +208,7 @@ public final class SnapshotFiles {
   /** Creates empty files for a received snapshot's empty CFs, and syncs the directory. */
   static void seal(Path directory, String key, List<Part> parts) throws IOException {
     Set<Cf> empty = EnumSet.copyOf(List.of(Cf.data()));
-    parts.forEach(part -> empty.remove(familyOf(part.described())));
+    parts.forEach(part -> empty.remove(cfOf(part.described())));
     for (Cf cf : empty) {
       Files.write(file(directory, Kind.INCOMING, key, cf), new byte[0]);
     }

@@ -49,11 +49,11 @@ public final class SnapshotInstaller {
   /**
    * Installs a snapshot; blocks on the disk. An incomplete or corrupt snapshot changes nothing.
    *
-   * @param gone overlapping regions whose local peers missed their merge; the write that sets the
-   *     Applying state also tombstones them
+   * @param mergedRegions overlapping regions whose local peers missed their merge; the write that
+   *     sets the Applying state also tombstones them
    */
   public static void install(
-      KvEngine engine, Path directory, Snapshot snapshot, List<RegionLocalState> gone) {
+      KvEngine engine, Path directory, Snapshot snapshot, List<RegionLocalState> mergedRegions) {
     Region region = SnapshotFiles.dataOf(snapshot).getRegion();
     long index = snapshot.getMetadata().getIndex();
     long term = snapshot.getMetadata().getTerm();
@@ -71,7 +71,7 @@ public final class SnapshotInstaller {
       putState(batch, region, PeerState.Applying);
       batch.put(
           Cf.RAFT, LocalKeys.applyState(region.getId()), applyState(index, term).toByteArray());
-      for (RegionLocalState merged : gone) {
+      for (RegionLocalState merged : mergedRegions) {
         Remnants.keepOutside(batch, Remnants.of(engine, merged.getRegion()), region);
         putMerged(batch, merged.getRegion(), region);
       }

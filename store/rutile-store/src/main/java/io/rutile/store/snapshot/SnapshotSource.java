@@ -9,7 +9,7 @@ public interface SnapshotSource extends AutoCloseable {
    *
    * @return the new metadata
    */
-  RaftSnapshotData toFirstForm();
+  RaftSnapshotData toLegacyFormat();
 
   long totalBytes();
 

@@ -40,37 +40,37 @@ import org.jspecify.annotations.Nullable;
  * an unknown format as a request without reads, and would skip the lock check.
  *
  * @param name the ID; from Rutile stores, the peer ID and a sequence number, 8 bytes each
- * @param isTikvs whether it is in TiKV's format
+ * @param tikvFormat whether it is in TiKV's format
  * @param reads the reads of a request
  * @param locks the lock that blocks each read, or null; empty in a request
  */
 public record ReadIndexContext(
     ByteString name,
-    boolean isTikvs,
+    boolean tikvFormat,
     List<ReadIndexRequest> reads,
     List<@Nullable LockInfo> locks) {
-  private static final int NAME = 16;
-  private static final byte QUESTION = 0;
-  private static final byte JUDGEMENT = 1;
-  private static final byte TIKVS_READ = 'r';
-  private static final byte TIKVS_LOCK = 'l';
+  private static final int ID_BYTES = 16;
+  private static final byte REQUEST = 0;
+  private static final byte RESPONSE = 1;
+  private static final byte TIKV_READ = 'r';
+  private static final byte TIKV_LOCK = 'l';
 
   /** In an ID, the read's number is stored in the bits above the peer ID. */
   private static final int PART_SHIFT = 48;
 
   /** Returns null if the context is malformed. */
   public static @Nullable ReadIndexContext parse(ByteString bytes) {
-    if (bytes.size() < NAME) {
+    if (bytes.size() < ID_BYTES) {
       return null;
     }
-    ByteString name = bytes.substring(0, NAME);
+    ByteString name = bytes.substring(0, ID_BYTES);
     try {
-      if (bytes.size() == NAME
-          || (bytes.byteAt(NAME) != QUESTION && bytes.byteAt(NAME) != JUDGEMENT)) {
-        return ofTikv(name, bytes.substring(NAME).newCodedInput());
+      if (bytes.size() == ID_BYTES
+          || (bytes.byteAt(ID_BYTES) != REQUEST && bytes.byteAt(ID_BYTES) != RESPONSE)) {
+        return ofTikv(name, bytes.substring(ID_BYTES).newCodedInput());
       }
-      ByteString body = bytes.substring(NAME + 1);
-      if (bytes.byteAt(NAME) == JUDGEMENT) {
+      ByteString body = bytes.substring(ID_BYTES + 1);
+      if (bytes.byteAt(ID_BYTES) == RESPONSE) {
         List<@Nullable LockInfo> locks = locks(RaftCmdResponse.parseFrom(body));
         return new ReadIndexContext(name, false, List.of(), locks);
       }
@@ -90,9 +90,9 @@ public record ReadIndexContext(
     List<@Nullable LockInfo> locks = new ArrayList<>();
     while (!parts.isAtEnd()) {
       switch (parts.readRawByte()) {
-        case TIKVS_READ ->
+        case TIKV_READ ->
             reads.add(ReadIndexRequest.parseFrom(parts.readRawBytes(parts.readRawVarint32())));
-        case TIKVS_LOCK ->
+        case TIKV_LOCK ->
             locks.add(LockInfo.parseFrom(parts.readRawBytes(parts.readRawVarint32())));
         default -> {
           return new ReadIndexContext(name, true, reads, locks); // TiKV reads no further either
@@ -102,9 +102,9 @@ public record ReadIndexContext(
     return new ReadIndexContext(name, true, reads, locks);
   }
 
-  private static List<@Nullable LockInfo> locks(RaftCmdResponse judgement) {
-    List<@Nullable LockInfo> locks = new ArrayList<>(judgement.getResponsesCount());
-    for (Response response : judgement.getResponsesList()) {
+  private static List<@Nullable LockInfo> locks(RaftCmdResponse result) {
+    List<@Nullable LockInfo> locks = new ArrayList<>(result.getResponsesCount());
+    for (Response response : result.getResponsesList()) {
       locks.add(response.getReadIndex().hasLocked() ? response.getReadIndex().getLocked() : null);
     }
     return locks;
@@ -128,11 +128,11 @@ public record ReadIndexContext(
   /**
    * Encodes a request.
    *
-   * @param judged the reads that the leader must check for memory locks
+   * @param reads the reads that the leader must check for memory locks
    */
-  public static ByteString question(long peerId, long id, List<ReadGuard.Replica> judged) {
+  public static ByteString encodeRequest(long peerId, long id, List<ReadGuard.Replica> reads) {
     RaftCmdRequest.Builder body = RaftCmdRequest.newBuilder();
-    for (ReadGuard.Replica read : judged) {
+    for (ReadGuard.Replica read : reads) {
       ReadIndexRequest.Builder request = ReadIndexRequest.newBuilder().setStartTs(read.startTs());
       for (KeyRange range : read.ranges()) {
         request.addKeyRanges(
@@ -142,7 +142,7 @@ public record ReadIndexContext(
       }
       body.addRequests(Request.newBuilder().setReadIndex(request));
     }
-    return encode(name(peerId, id), QUESTION, body.build());
+    return encode(name(peerId, id), REQUEST, body.build());
   }
 
   /** Converts a message for a TiKV store. A ReadIndex request becomes one request per read. */
@@ -152,41 +152,43 @@ public record ReadIndexContext(
       return List.of(message);
     }
     ReadIndexContext context = parse(inner.getEntries(0).getData());
-    if (context == null || context.isTikvs || context.reads.isEmpty()) {
+    if (context == null || context.tikvFormat || context.reads.isEmpty()) {
       return List.of(message);
     }
-    List<RaftMessage> questions = new ArrayList<>(context.reads.size());
+    List<RaftMessage> requests = new ArrayList<>(context.reads.size());
     for (ReadIndexRequest read : context.reads) {
-      long part = questions.size() + 1L;
+      long part = requests.size() + 1L;
       ByteString name = name(part << PART_SHIFT | context.peerId(), context.id());
-      Entry entry = Entry.newBuilder().setData(encodeForTikv(name, TIKVS_READ, read)).build();
-      questions.add(message.toBuilder().setMessage(inner.toBuilder().setEntries(0, entry)).build());
+      Entry entry = Entry.newBuilder().setData(encodeForTikv(name, TIKV_READ, read)).build();
+      requests.add(message.toBuilder().setMessage(inner.toBuilder().setEntries(0, entry)).build());
     }
-    return questions;
+    return requests;
   }
 
   /**
    * Encodes a response with the locks that block the reads. Null if there are none, in which case
    * the request's context can be reused.
    *
-   * @param judge finds the lock that blocks a read
+   * @param findLock finds the lock that blocks a read
    */
-  public @Nullable ByteString judged(Function<ReadIndexRequest, Optional<LockInfo>> judge) {
+  public @Nullable ByteString checkLocks(Function<ReadIndexRequest, Optional<LockInfo>> findLock) {
     RaftCmdResponse.Builder body = RaftCmdResponse.newBuilder();
     LockInfo first = null;
     for (ReadIndexRequest read : reads) {
-      ReadIndexResponse.Builder judgement = ReadIndexResponse.newBuilder();
-      LockInfo lock = judge.apply(read).orElse(null);
+      ReadIndexResponse.Builder result = ReadIndexResponse.newBuilder();
+      LockInfo lock = findLock.apply(read).orElse(null);
       if (lock != null) {
-        judgement.setLocked(lock);
+        result.setLocked(lock);
         first = first == null ? lock : first;
       }
-      body.addResponses(Response.newBuilder().setReadIndex(judgement));
+      body.addResponses(Response.newBuilder().setReadIndex(result));
     }
     if (first == null) {
       return null;
     }
-    return isTikvs ? encodeForTikv(name, TIKVS_LOCK, first) : encode(name, JUDGEMENT, body.build());
+    return tikvFormat
+        ? encodeForTikv(name, TIKV_LOCK, first)
+        : encode(name, RESPONSE, body.build());
   }
 
   public static List<KeyRange> ranges(ReadIndexRequest read) {
@@ -198,14 +200,14 @@ public record ReadIndexContext(
 
   private static ByteString name(long peer, long id) {
     return UnsafeByteOperations.unsafeWrap(
-        ByteBuffer.allocate(NAME).putLong(peer).putLong(id).array());
+        ByteBuffer.allocate(ID_BYTES).putLong(peer).putLong(id).array());
   }
 
   private static ByteString encode(ByteString name, byte kind, MessageLite body) {
-    byte[] bytes = new byte[NAME + 1 + body.getSerializedSize()];
+    byte[] bytes = new byte[ID_BYTES + 1 + body.getSerializedSize()];
     name.copyTo(bytes, 0);
-    bytes[NAME] = kind;
-    body.toByteString().copyTo(bytes, NAME + 1);
+    bytes[ID_BYTES] = kind;
+    body.toByteString().copyTo(bytes, ID_BYTES + 1);
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 

@@ -65,14 +65,14 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
   }
 
   /** Applies a status from PD, unless it is older than the current one. */
-  ReplicationView with(ReplicationStatus said) {
-    ReplicationView next = new ReplicationView(said, groupOfStore);
+  ReplicationView with(ReplicationStatus latest) {
+    ReplicationView next = new ReplicationView(latest, groupOfStore);
     if (isDrAutoSync() && next.isDrAutoSync() && next.stateId() < stateId()) {
       return this;
     }
     boolean sameKey =
-        said.getDrAutoSync().getLabelKey().equals(status.getDrAutoSync().getLabelKey());
-    return sameKey ? next : new ReplicationView(said, Map.of());
+        latest.getDrAutoSync().getLabelKey().equals(status.getDrAutoSync().getLabelKey());
+    return sameKey ? next : new ReplicationView(latest, Map.of());
   }
 
   /** Groups the stores by the value of their label. */

@@ -85,7 +85,10 @@ final class SnapshotSend {
       return head;
     }
     RaftMessage.Builder changed = head.toBuilder();
-    changed.getMessageBuilder().getSnapshotBuilder().setData(source.toFirstForm().toByteString());
+    changed
+        .getMessageBuilder()
+        .getSnapshotBuilder()
+        .setData(source.toLegacyFormat().toByteString());
     return changed.build();
   }
 

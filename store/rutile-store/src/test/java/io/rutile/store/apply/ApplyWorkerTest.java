@@ -57,7 +57,7 @@ class ApplyWorkerTest {
         (handle, result) ->
             events.add("region " + result.regionId() + " applied " + result.appliedIndex()),
         () -> {},
-        new Unheard(),
+        new NoOpListener(),
         Runnable::run,
         installs::add,
         ImportedFiles.NONE);
@@ -91,7 +91,7 @@ class ApplyWorkerTest {
 
   /** The ID may have been reused, and then no snapshot would bring the data back. */
   @Test
-  void aSplitKeepsTheDataOfAPartWhoseIdHasARecord() {
+  void aSplitKeepsTheDataOfANewRegionWhoseIdIsInUse() {
     try (WriteBatch before = engine.newWriteBatch()) {
       before.put(Cf.RAFT, LocalKeys.regionState(3), new byte[] {1}); // its tombstone
       before.put(Cf.DEFAULT, key("za"), new byte[] {1});
@@ -154,7 +154,7 @@ class ApplyWorkerTest {
   }
 
   @Test
-  void otherRegionsGoOnWhileASnapshotIsInstalled() {
+  void otherRegionsAreAppliedWhileASnapshotIsInstalled() {
     worker.mailbox().offer(register(INSTALLING, 5));
     worker.mailbox().offer(register(OTHER, 5));
     worker.mailbox().offer(new ApplyCommand.Replace(INSTALLING, () -> events.add("installed")));
@@ -174,7 +174,7 @@ class ApplyWorkerTest {
   }
 
   /** A listener that ignores all events. */
-  private static final class Unheard implements ApplyListener {
+  private static final class NoOpListener implements ApplyListener {
     @Override
     public void hashComputed(long regionId, long peerId, long index, RegionHash hash) {}
 

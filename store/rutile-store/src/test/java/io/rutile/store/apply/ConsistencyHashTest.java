@@ -70,13 +70,13 @@ class ConsistencyHashTest {
   }
 
   /** Runs GC on some rows, each at its own safe point. */
-  private static void collectSome(MemoryKvEngine engine, Random random, long most) {
+  private static void collectSome(MemoryKvEngine engine, Random random, long maxSafePoint) {
     for (int i = 0; i < ROWS; i++) {
       if (random.nextBoolean()) {
         continue;
       }
       TxnChanges changes = new TxnChanges();
-      GcAction.collect(changes, engine, row(i), random.nextLong(most + 1), Long.MAX_VALUE);
+      GcAction.collect(changes, engine, row(i), random.nextLong(maxSafePoint + 1), Long.MAX_VALUE);
       try (WriteBatch batch = engine.newWriteBatch()) {
         for (Modify modify : changes.modifies()) {
           Modify.Delete delete = (Modify.Delete) modify;
@@ -109,7 +109,7 @@ class ConsistencyHashTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatAReaderCouldSeeIsNoticed(long seed) {
+  void visibleVersionsAffectTheHash(long seed) {
     Random random = new Random(seed);
     try (MemoryKvEngine engine = replica(seed)) {
       long safePoint = 1 + random.nextLong(END_TS);
@@ -132,7 +132,7 @@ class ConsistencyHashTest {
   }
 
   @Test
-  void theValueOfTheNewestVersionIsNoticed() {
+  void onlyReferencedValuesAffectTheHash() {
     try (MemoryKvEngine engine = new MemoryKvEngine()) {
       try (WriteBatch batch = engine.newWriteBatch()) {
         Write write = new Write(WriteType.PUT, 9, null);
@@ -185,7 +185,7 @@ class ConsistencyHashTest {
   }
 
   @Test
-  void aReplicaThatCollectedBeyondTheSafePointOrDoesNotKnowSitsOut() {
+  void theHashIsInvalidIfTheGcSafePointIsHigherOrUnknown() {
     assertThat(ConsistencyHash.holds(10, OptionalLong.of(10))).isTrue();
     assertThat(ConsistencyHash.holds(10, OptionalLong.of(11))).isFalse();
     assertThat(ConsistencyHash.holds(10, OptionalLong.empty())).isFalse();

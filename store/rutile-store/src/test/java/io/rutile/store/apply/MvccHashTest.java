@@ -88,23 +88,23 @@ class MvccHashTest {
         .as("recorded from a TiKV that had never run GC")
         .isEqualTo("010000005307000000");
     ByteString context = MvccHash.context(TimeStamp.compose(1_700_000_000_000L, 5));
-    assertThat(MvccHash.isAskedBy(context)).isTrue();
+    assertThat(MvccHash.isSelectedBy(context)).isTrue();
     assertThat(MvccHash.safePoint(context)).isEqualTo(SAFE);
-    assertThat(MvccHash.isAskedBy(ConsistencyHash.context(SAFE))).isFalse();
-    assertThat(RawHash.isAskedBy(ByteString.copyFrom(new byte[] {0}))).isTrue();
-    assertThat(RawHash.isAskedBy(ByteString.EMPTY)).isFalse();
+    assertThat(MvccHash.isSelectedBy(ConsistencyHash.context(SAFE))).isFalse();
+    assertThat(RawHash.isSelectedBy(ByteString.copyFrom(new byte[] {0}))).isTrue();
+    assertThat(RawHash.isSelectedBy(ByteString.EMPTY)).isFalse();
   }
 
   /** TiKV exits if it is asked for a method other than the configured one. */
   @Test
-  void tikvIsAskedInTheWayItIsSetTo() {
+  void theContextMatchesTikvsConfiguredMethod() {
     assertThat(HashMethod.context(SAFE, true, "mvcc").byteAt(0)).isEqualTo((byte) 1);
     assertThat(HashMethod.context(SAFE, true, "raw").toByteArray()).containsExactly(0);
     assertThat(HashMethod.context(SAFE, false, "raw")).isEqualTo(ConsistencyHash.context(SAFE));
   }
 
   @Test
-  void recordsAreTakenRowByRowAndLocksAtOnce() {
+  void recordsAreHashedRowByRowButAllLocksAtOnce() {
     write(true, "a", 3, 2);
     write(false, "a", 0, -1);
     value(true, "a", 2);
@@ -126,7 +126,7 @@ class MvccHashTest {
   }
 
   @Test
-  void aValueThatBelongsToNoRowStopsThoseBehindIt() {
+  void anOrphanValueExcludesAllLaterValues() {
     write(true, "a", 3, 2);
     value(true, "a", 2);
     value(false, "b", 2);
@@ -153,7 +153,7 @@ class MvccHashTest {
   }
 
   @Test
-  void whoeverCollectedMoreOrCannotTellSitsOut() {
+  void noHashIsComputedBeyondOrWithoutASafePoint() {
     write(true, "a", 3, 2);
     ByteString context = MvccHash.context(TimeStamp.compose(1_700_000_000_000L, 0));
     Supplier<OptionalLong> less = () -> OptionalLong.of(SAFE);

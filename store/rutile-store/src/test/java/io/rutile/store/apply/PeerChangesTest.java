@@ -28,11 +28,11 @@ class PeerChangesTest {
     return ChangePeerRequest.newBuilder().setChangeType(type).setPeer(peer).build();
   }
 
-  private static AdminRequest older(ConfChangeType type, Peer peer) {
+  private static AdminRequest v1(ConfChangeType type, Peer peer) {
     return AdminRequest.newBuilder().setChangePeer(change(type, peer)).build();
   }
 
-  private static AdminRequest newer(ConfChangeType type, Peer peer) {
+  private static AdminRequest v2(ConfChangeType type, Peer peer) {
     AdminRequest.Builder admin = AdminRequest.newBuilder();
     admin.getChangePeerV2Builder().addChanges(change(type, peer));
     return admin.build();
@@ -41,22 +41,21 @@ class PeerChangesTest {
   @Test
   void aPeerIsRemovedOnlyInTheRoleThatItHas() {
     Peer wrong = peer(2, PeerRole.Voter);
-    assertThatThrownBy(() -> PeerChanges.apply(REGION, older(ConfChangeType.RemoveNode, wrong)))
+    assertThatThrownBy(() -> PeerChanges.apply(REGION, v1(ConfChangeType.RemoveNode, wrong)))
         .isInstanceOf(RegionErrorException.class);
-    assertThatThrownBy(() -> PeerChanges.apply(REGION, newer(ConfChangeType.RemoveNode, wrong)))
+    assertThatThrownBy(() -> PeerChanges.apply(REGION, v2(ConfChangeType.RemoveNode, wrong)))
         .isInstanceOf(RegionErrorException.class);
     Peer right = peer(2, PeerRole.Learner);
-    assertThat(PeerChanges.apply(REGION, older(ConfChangeType.RemoveNode, right)).getPeersList())
+    assertThat(PeerChanges.apply(REGION, v1(ConfChangeType.RemoveNode, right)).getPeersList())
         .containsExactly(peer(1, PeerRole.Voter));
   }
 
   @Test
-  void onlyTheNewerCommandMakesALearnerOfAVoter() {
+  void onlyChangePeerV2DemotesAVoter() {
     Peer demoted = peer(1, PeerRole.Learner);
-    assertThatThrownBy(
-            () -> PeerChanges.apply(REGION, older(ConfChangeType.AddLearnerNode, demoted)))
+    assertThatThrownBy(() -> PeerChanges.apply(REGION, v1(ConfChangeType.AddLearnerNode, demoted)))
         .isInstanceOf(RegionErrorException.class);
-    assertThat(PeerChanges.apply(REGION, newer(ConfChangeType.AddLearnerNode, demoted)).getPeers(0))
+    assertThat(PeerChanges.apply(REGION, v2(ConfChangeType.AddLearnerNode, demoted)).getPeers(0))
         .isEqualTo(demoted);
   }
 }

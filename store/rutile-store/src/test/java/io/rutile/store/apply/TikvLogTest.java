@@ -176,7 +176,7 @@ class TikvLogTest {
   }
 
   @Test
-  void theRecordedLogLeavesWhatItSays() throws Exception {
+  void theRecordedLogProducesTheExpectedRows() throws Exception {
     long index = restore(TABLE);
     Map<Cf, TreeMap<String, String>> expected = contents();
     List<Entry> log = recording.entriesAfter(TABLE, index);
@@ -193,7 +193,8 @@ class TikvLogTest {
     assertThat(events).contains("applied 145");
     assertThat(outcomes)
         .extracting(outcome -> outcome.getClass().getSimpleName() + " " + outcome.error())
-        .containsExactly("PeersChanged null", "Split null", "LogCompacted null", "HashAsked null");
+        .containsExactly(
+            "PeersChanged null", "Split null", "LogCompacted null", "HashRequested null");
     assertThat(expected.get(Cf.LOCK)).as("locks that were open at the end").isNotEmpty();
     assertThat(expected.get(Cf.WRITE)).hasSizeGreaterThan(230);
     assertThat(contents()).isEqualTo(expected);
@@ -211,7 +212,7 @@ class TikvLogTest {
    * The expected hashes were computed from the same rows by TiKV's own code (master of May 2026).
    */
   @Test
-  void aReplicaHashesToWhatTikvMakesOfIt() throws Exception {
+  void hashesMatchTikvs() throws Exception {
     apply(TABLE, recording.entriesAfter(TABLE, restore(TABLE)));
     Region region =
         RegionLocalState.parseFrom(engine.get(Cf.RAFT, LocalKeys.regionState(TABLE))).getRegion();
@@ -254,7 +255,7 @@ class TikvLogTest {
   }
 
   @Test
-  void whatIsNotKnownIsNeverPassedOver() throws Exception {
+  void unknownEntriesAreNeverSkipped() throws Exception {
     RaftCmdRequest.Builder futureField = write();
     futureField.setUnknownFields(field(9));
     RaftCmdRequest.Builder futureFlag = write();
@@ -295,7 +296,7 @@ class TikvLogTest {
 
   /** Both TiKV's flashback flag and that of Rutile's first release are recognized. */
   @Test
-  void aRegionInFlashbackTakesTheWritesOfTheFlashback() throws Exception {
+  void aRegionInFlashbackAcceptsOnlyFlashbackWrites() throws Exception {
     for (long flags : new long[] {0, 1, 4, 8, 12}) {
       long index = restore(TABLE);
       RaftCmdRequest.Builder prepare = write().clearRequests();

@@ -17,19 +17,19 @@ class SlowScoreTest {
     }
   }
 
-  private long lookAfter(long nanos) {
+  private long scoreAfter(long nanos) {
     now += nanos;
     return score.value(now, pending);
   }
 
   @Test
-  void slowWritesDoubleItUpToTheWorst() {
-    assertThat(lookAfter(15 * SECOND)).isEqualTo(1);
+  void slowWritesDoubleTheScoreUpToTheMaximum() {
+    assertThat(scoreAfter(15 * SECOND)).isEqualTo(1);
     long last = 1;
-    for (int look = 0; look < 7; look++) {
+    for (int update = 0; update < 7; update++) {
       writes(90, MILLI);
       writes(10, 100 * MILLI);
-      long next = lookAfter(15 * SECOND);
+      long next = scoreAfter(15 * SECOND);
       assertThat(next).isEqualTo(Math.min(100, last * 2));
       last = next;
     }
@@ -55,35 +55,35 @@ class SlowScoreTest {
     writes(95, MILLI);
     writes(5, 200 * MILLI);
     writes(0, 0);
-    assertThat(lookAfter(15 * SECOND)).isEqualTo(1);
+    assertThat(scoreAfter(15 * SECOND)).isEqualTo(1);
     writes(95, MILLI);
     writes(5, 200 * MILLI);
-    assertThat(lookAfter(15 * SECOND)).as("1.5 * 1.5").isEqualTo(2);
+    assertThat(scoreAfter(15 * SECOND)).as("1.5 * 1.5").isEqualTo(2);
   }
 
   @Test
   void aWriteThatDoesNotEndCountsAsSlow() {
     pending = SECOND;
-    for (int look = 0; look < 7; look++) {
-      lookAfter(15 * SECOND);
+    for (int update = 0; update < 7; update++) {
+      scoreAfter(15 * SECOND);
     }
     assertThat(score.value(now, pending)).isEqualTo(100);
   }
 
   @Test
-  void itRecoversWithinFiveMinutes() {
+  void theScoreRecoversWithinFiveMinutes() {
     pending = SECOND;
-    for (int look = 0; look < 7; look++) {
-      lookAfter(15 * SECOND);
+    for (int update = 0; update < 7; update++) {
+      scoreAfter(15 * SECOND);
     }
     pending = 0;
     score.onWrite(now, now);
-    lookAfter(15 * SECOND);
-    for (int look = 0; look < 10; look++) {
-      lookAfter(15 * SECOND);
+    scoreAfter(15 * SECOND);
+    for (int update = 0; update < 10; update++) {
+      scoreAfter(15 * SECOND);
     }
     assertThat(score.value(now, pending)).isBetween(45, 55);
-    lookAfter(150 * SECOND);
+    scoreAfter(150 * SECOND);
     assertThat(score.value(now, pending)).isEqualTo(1);
   }
 }

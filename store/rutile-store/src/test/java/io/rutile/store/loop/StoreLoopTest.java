@@ -211,7 +211,7 @@ class StoreLoopTest {
                         .addNewPeerIds(SELF.getId()))
                 .setRightDerive(true)
                 .build());
-    Region part = plan.regions().getFirst();
+    Region splitRegion = plan.regions().getFirst();
     plan.regions().forEach(region -> RecoveredRegions.writeEmpty(engine, region));
     byte[] kept = DataKeys.of("a".getBytes(StandardCharsets.UTF_8));
     byte[] gone = DataKeys.of("z".getBytes(StandardCharsets.UTF_8));
@@ -226,12 +226,13 @@ class StoreLoopTest {
     assertThat(engine.get(Cf.DEFAULT, gone)).isNull();
 
     AdminOutcome split =
-        new AdminOutcome.Split(7, 6, plan, new RegionImage(plan.derived(), SELF), List.of(part));
+        new AdminOutcome.Split(
+            7, 6, plan, new RegionImage(plan.derived(), SELF), List.of(splitRegion));
     ApplyResult result = new ApplyResult(whole.getId(), SELF.getId(), 7, 6, true, List.of(split));
     turn(loop, new StoreCommand.Applied(List.of(result)));
     workers.all().forEach(Worker::turn);
     loop.turn();
-    assertThat(regions.handle(part.getId())).isNotNull();
+    assertThat(regions.handle(splitRegion.getId())).isNotNull();
   }
 
   @ParameterizedTest
@@ -283,10 +284,10 @@ class StoreLoopTest {
     RegionImage incoming =
         new RegionImage(REGION.toBuilder().setId(REGION.getId() + 1).build(), SELF);
 
-    Runnable burial = PeerRemoval.prepare(store, removed, PeerRemoval.Rows.KEEP);
+    Runnable removal = PeerRemoval.prepare(store, removed, PeerRemoval.Rows.KEEP);
     assertThat(regions.claimRange(incoming, List.of())).isFalse();
 
-    burial.run();
+    removal.run();
     assertThat(regions.claimRange(incoming, List.of())).isTrue();
   }
 }

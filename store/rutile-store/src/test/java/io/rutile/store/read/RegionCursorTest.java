@@ -28,7 +28,7 @@ class RegionCursorTest {
   private long bytes;
 
   @Seeds(2)
-  void manyAtOnceAreReadAsOneByOne(long seed) {
+  void lookAheadReadsAndCountsTheSameAsStepping(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       WriteBatch batch = engine.newWriteBatch();
@@ -67,13 +67,13 @@ class RegionCursorTest {
   }
 
   private static int skip(RegionCursor cursor, int at, SplittableRandom random) {
-    EntriesAhead shown = random.nextInt(4) == 0 ? cursor.lookAhead(random.nextInt(1, 300)) : null;
-    if (shown == null) {
+    EntriesAhead ahead = random.nextInt(4) == 0 ? cursor.lookAhead(random.nextInt(1, 300)) : null;
+    if (ahead == null) {
       return 0;
     }
-    int steps = random.nextInt(shown.size() + 1);
+    int steps = random.nextInt(ahead.size() + 1);
     for (int i = 0; i < steps; i++) {
-      assertThat(OffHeap.toArray(shown.keys()[i], shown.keyLengths()[i]))
+      assertThat(OffHeap.toArray(ahead.keys()[i], ahead.keyLengths()[i]))
           .isEqualTo(key(at + i + 1));
     }
     if (steps > 0) {

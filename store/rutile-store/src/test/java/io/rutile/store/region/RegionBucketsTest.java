@@ -32,7 +32,7 @@ class RegionBucketsTest {
   }
 
   @Test
-  void aReportHasWhatCameSinceTheLastOne() {
+  void aReportCoversTheLoadSinceTheLastOne() {
     buckets.onRead(key("c"), key("c"), 2, 5, 50);
     buckets.onRead(key("e"), key(""), 1, 10, 100);
     buckets.onRead(key("c"), key("e"), 1, 4, 40);

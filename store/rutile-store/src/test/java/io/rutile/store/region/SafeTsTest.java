@@ -23,7 +23,7 @@ class SafeTsTest {
   }
 
   @Test
-  void aMergeDropsTheAnnouncementsThatWait() {
+  void aMergeDropsPendingAnnouncements() {
     safeTs.announce(0, 10, 1);
     safeTs.announce(1, 20, 1);
     safeTs.announce(2, 30, 1);
@@ -33,7 +33,7 @@ class SafeTsTest {
   }
 
   @Test
-  void whatWasAnnouncedForAnEarlierRangeIsNoPromiseForTheCurrentOne() {
+  void anAnnouncementAppliesOnlyToItsEpochVersion() {
     safeTs.announce(0, 20, 1);
     safeTs.announce(0, 10, 2);
     assertThat(safeTs.announcedFor(2)).isZero();

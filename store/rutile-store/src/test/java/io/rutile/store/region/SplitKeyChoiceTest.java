@@ -36,7 +36,7 @@ class SplitKeyChoiceTest {
   }
 
   @Test
-  void theKeyGoesWhereTheReadsAreNotWhereTheKeysAre() {
+  void theSplitKeyFollowsSkewedReads() {
     SplittableRandom random = new SplittableRandom(2);
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -55,7 +55,7 @@ class SplitKeyChoiceTest {
   }
 
   @Test
-  void scansOfEverythingWouldOnlyBecomeTwo() {
+  void scansThatSpanEveryCandidateCauseNoSplit() {
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       reads.add(new ReadRange(key(i % 5), key(50), key(99), 100));
@@ -74,7 +74,7 @@ class SplitKeyChoiceTest {
   }
 
   @Test
-  void aFewReadsSayNothing() {
+  void tooFewSamplesCauseNoSplit() {
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < CONFIG.sampleThreshold() - 1; i++) {
       reads.add(get(i));

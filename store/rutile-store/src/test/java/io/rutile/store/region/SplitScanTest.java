@@ -92,7 +92,7 @@ class SplitScanTest {
   }
 
   @Test
-  void noTinyPartIsLeftAtTheEnd() {
+  void noTinyRegionIsLeftAtTheEnd() {
     for (int i = 0; i < 16; i++) {
       put(Cf.WRITE, i, 1, 10);
     }
@@ -102,7 +102,7 @@ class SplitScanTest {
   }
 
   @Test
-  void anOrderedSplitIsInTheMiddleOfTheBytes() {
+  void aForcedSplitHalvesTheBytes() {
     for (int i = 0; i < 4_000; i++) {
       put(Cf.DEFAULT, i, 1, i < 2_000 ? 10 : 100);
       put(Cf.WRITE, i, 2, 10);

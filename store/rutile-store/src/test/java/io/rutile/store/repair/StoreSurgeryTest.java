@@ -101,7 +101,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void lostStoresAreStruckOffAndTheEpochStays() {
+  void failedStoresAreRemovedWithoutChangingTheEpoch() {
     Peer own = peer(11, HERE, PeerRole.Voter);
     Region region =
         region(10, "a", "c", own, peer(12, LOST, PeerRole.Voter), peer(13, 3, PeerRole.Learner));
@@ -140,7 +140,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedAndChangesNothing() {
+  void invalidArgumentsAreRejectedAndChangeNothing() {
     Region region =
         region(10, "a", "c", peer(11, HERE, PeerRole.Voter), peer(12, LOST, PeerRole.Voter));
     store(region, 5, 8, 8);
@@ -154,7 +154,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void aLogEndsWhereItIsApplied() {
+  void theLogIsTruncatedAtTheAppliedIndex() {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 12);
     store(region(20, "c", "e", peer(21, HERE, PeerRole.Voter)), 8, 8, 9);
     store(region(30, "e", "g", peer(31, HERE, PeerRole.Voter)), 5, 8, 8);
@@ -175,7 +175,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void changesOfMembersThatWillYetBeAppliedAreNamed() {
+  void unappliedConfChangesAreListed() {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 8);
     store(region(20, "c", "e", peer(21, HERE, PeerRole.Voter)), 5, 8, 12);
     RaftLogBatch batch = log.newBatch();
@@ -188,7 +188,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void aRemovedPeerGoesWithItsDataAndNobodyElses() {
+  void aTombstoneDeletesOnlyItsOwnRegionsData() {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 8);
     store(region(20, "c", "e", peer(21, HERE, PeerRole.Voter)), 5, 8, 8);
     store(region(30, "d", "f", peer(31, HERE, PeerRole.Voter)), 5, 8, 8);
@@ -222,7 +222,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void aRegionIsFoundedOnlyWhereNobodyHasItsKeys() {
+  void aRegionIsRecreatedOnlyInAFreeRange() {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 8);
     Peer here = peer(41, HERE, PeerRole.Voter);
     assertThatThrownBy(() -> surgery.recreate(region(40, "b", "d", here)))
@@ -246,7 +246,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void damageIsNamed() {
+  void badRegionsAreListedWithTheirProblems() {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 7);
     Region foreign = region(20, "c", "e", peer(21, LOST, PeerRole.Voter));
     store(foreign.toBuilder().setRegionEpoch(InitialStates.EPOCH).build(), 5, 8, 8);

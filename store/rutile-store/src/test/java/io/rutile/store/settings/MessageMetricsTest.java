@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class MessageMetricsTest {
   @Test
-  void whatALinkDoesNotTakeCountsAsDroppedAndAsAFailureOfThatStore() {
+  void messagesThatALinkRejectsCountAsDroppedAndUnreachable() {
     MetricRegistry registry = new MetricRegistry();
     MessageMetrics metrics = new MessageMetrics(registry);
     metrics.sent(

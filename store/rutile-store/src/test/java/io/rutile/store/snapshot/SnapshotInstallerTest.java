@@ -112,7 +112,7 @@ class SnapshotInstallerTest {
   }
 
   @Test
-  void familiesWithoutKeysAreEmptyAfterwards() throws Exception {
+  void cfsThatAreEmptyInTheSnapshotAreCleared() throws Exception {
     putOldData();
     SnapshotInstaller.install(engine, directory, receive(), List.of());
     assertThat(engine.get(Cf.DEFAULT, new byte[] {'z', 'a'})).isNull();
@@ -137,7 +137,7 @@ class SnapshotInstallerTest {
   }
 
   @Test
-  void aLostFileIsNoEmptyFamily() throws Exception {
+  void aMissingFileIsNotMistakenForAnEmptyCf() throws Exception {
     for (Cf lost : Cf.data()) {
       putOldData();
       Snapshot snapshot = receive();

@@ -32,7 +32,7 @@ class SnapshotRegistryTest {
   }
 
   @Test
-  void aPlaceIsKeptForTheRegionThatAskedAndForAWhileOnly() {
+  void aReservationIsPerRegionAndExpires() {
     SnapshotRegistry registry = new SnapshotRegistry(DataFiles.PLAIN, directory, 1, 1, clock);
     assertThat(registry.reserve(10)).isTrue();
     assertThat(registry.reserve(20)).isFalse();
@@ -43,7 +43,7 @@ class SnapshotRegistryTest {
   }
 
   @Test
-  void aSnapshotTakesThePlaceUntilItIsDoneWith() {
+  void aSnapshotHoldsItsSlotUntilItEnds() {
     SnapshotRegistry registry = new SnapshotRegistry(DataFiles.PLAIN, directory, 2, 1, clock);
     assertThat(registry.reserve(10)).isTrue();
     SnapshotSink sink = registry.receive(head(10), message -> {});
@@ -54,10 +54,10 @@ class SnapshotRegistryTest {
     assertThat(registry.receivingCount()).isZero();
     assertThat(registry.reserve(30)).isTrue();
     SnapshotSink other = registry.receive(head(30), message -> {});
-    SnapshotSink unasked = registry.receive(head(40), message -> {});
+    SnapshotSink unreserved = registry.receive(head(40), message -> {});
     assertThatThrownBy(() -> registry.receive(head(50), message -> {}))
         .hasMessage("too many snapshots are being received");
     other.abort();
-    unasked.abort();
+    unreserved.abort();
   }
 }

@@ -51,7 +51,7 @@ final class ReportedRegions {
             || Epochs.isStale(region.getRegionEpoch(), known.getRegion().getRegionEpoch()))) {
       return;
     }
-    List<RegionHeartbeatRequest> replaced = within(region);
+    List<RegionHeartbeatRequest> replaced = overlapping(region);
     if (replaced.stream().anyMatch(other -> version(other) > version(report))) {
       return;
     }
@@ -64,7 +64,7 @@ final class ReportedRegions {
   }
 
   /** The known regions whose ranges overlap that of {@code region}. */
-  private List<RegionHeartbeatRequest> within(Region region) {
+  private List<RegionHeartbeatRequest> overlapping(Region region) {
     byte[] start = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();
     List<RegionHeartbeatRequest> found = new ArrayList<>();

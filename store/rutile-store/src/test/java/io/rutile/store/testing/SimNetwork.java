@@ -39,7 +39,7 @@ public final class SimNetwork {
   private final Set<Link> cut = new HashSet<>();
   private final Set<Link> heartbeatsCut = new HashSet<>();
   private final Set<Link> raftCut = new HashSet<>();
-  private final TikvManners manners = new TikvManners();
+  private final TikvBehavior tikv = new TikvBehavior();
   private double dropRate;
   private double duplicateRate;
   private double lateRate;
@@ -48,7 +48,7 @@ public final class SimNetwork {
   private long sent;
   private long heartbeats;
   private long traceHash;
-  private boolean damaging;
+  private boolean corrupting;
 
   SimNetwork(SimClock clock, RandomGenerator random) {
     this.clock = clock;
@@ -97,12 +97,12 @@ public final class SimNetwork {
   }
 
   /** Sets whether a bit of each snapshot chunk is flipped in transit. */
-  public void damageSnapshots(boolean damage) {
-    damaging = damage;
+  public void corruptSnapshots(boolean damage) {
+    corrupting = damage;
   }
 
   byte[] carried(byte[] chunk) {
-    if (damaging) {
+    if (corrupting) {
       chunk[random.nextInt(chunk.length)] ^= 1;
     }
     return chunk;
@@ -110,7 +110,7 @@ public final class SimNetwork {
 
   /** Makes the store behave like TiKV toward other stores. */
   void behaveAsTikv(long storeId) {
-    manners.adopt(storeId);
+    tikv.adopt(storeId);
   }
 
   /** Restores every link, and stops dropping, duplicating and delaying messages. */
@@ -181,7 +181,7 @@ public final class SimNetwork {
 
     @Override
     public int send(int loop, long to, List<RaftMessage> messages) {
-      for (RaftMessage message : manners.onSend(messages)) {
+      for (RaftMessage message : tikv.onSend(messages)) {
         long from = message.getFromPeer().getStoreId();
         if (!raftCut.contains(new Link(from, to))) {
           flyUnreliably(from, to, () -> arrive(to, message));
@@ -194,7 +194,7 @@ public final class SimNetwork {
     public void sendHeartbeat(Heartbeat heartbeat) {
       long from = heartbeat.getFromStoreId();
       long to = heartbeat.getToStoreId();
-      if (!manners.has(from) && !heartbeatsCut.contains(new Link(from, to))) {
+      if (!tikv.has(from) && !heartbeatsCut.contains(new Link(from, to))) {
         heartbeats += flyUnreliably(from, to, () -> arrive(heartbeat));
       }
     }
@@ -217,7 +217,7 @@ public final class SimNetwork {
       cluster.ifUp(
           to,
           store -> {
-            if (store.liveness().isEnabled() && !manners.has(to)) {
+            if (store.liveness().isEnabled() && !tikv.has(to)) {
               store.onHeartbeat(heartbeat);
             } else {
               heartbeats +=
@@ -230,7 +230,7 @@ public final class SimNetwork {
     }
 
     private void arrive(long to, RaftMessage message) {
-      RaftMessage answer = manners.onArrival(message);
+      RaftMessage answer = tikv.onArrival(message);
       if (answer == null) {
         cluster.deliver(to, message);
       } else {
@@ -253,7 +253,7 @@ public final class SimNetwork {
             boolean delivered = false;
             try (source) {
               delivered =
-                  lost == null && manners.admits(head) && cluster.deliverSnapshot(to, head, source);
+                  lost == null && tikv.admits(head) && cluster.deliverSnapshot(to, head, source);
             } finally {
               done.accept(delivered); // also if the receiver crashes
             }

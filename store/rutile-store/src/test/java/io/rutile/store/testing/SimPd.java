@@ -266,7 +266,7 @@ public final class SimPd implements SimDriver {
       buckets.merge(
           reported.getRegionId(),
           reported,
-          (known, fresh) -> fresh.getVersion() < known.getVersion() ? known : fresh);
+          (known, latest) -> latest.getVersion() < known.getVersion() ? known : latest);
     }
 
     @Override

@@ -41,7 +41,7 @@ class RaftFramesTest {
   }
 
   @Test
-  void readsWhatTheGeneratedParserReads() throws Exception {
+  void matchesTheGeneratedParser() throws Exception {
     for (int round = 0; round < 300; round++) {
       BatchRaftMessage.Builder frame = BatchRaftMessage.newBuilder();
       for (int i = random.nextInt(6); i > 0; i--) {
@@ -58,7 +58,7 @@ class RaftFramesTest {
   }
 
   @Test
-  void refusesWhatIsCutShort() {
+  void rejectsTruncatedFrames() {
     RaftMessage message = (RaftMessage) filled(RaftMessage.newBuilder(), 0);
     byte[] whole = BatchRaftMessage.newBuilder().addMsgs(message).build().toByteArray();
     for (int length = 1; length < whole.length; length++) {

@@ -20,7 +20,8 @@ class ReadIndexContextTest {
   private static final String UUID = "f47ac10b58cc4372a5670e02b2c3d479";
 
   /** A request from TiKV: start_ts 300, the range from "a" to "b". */
-  private static final String TIKVS_READ = UUID + "72" + "0b" + "08ac02" + "1206" + "0a0161120162";
+  private static final String TIKV_REQUEST =
+      UUID + "72" + "0b" + "08ac02" + "1206" + "0a0161120162";
 
   private static ByteString hex(String text) {
     return ByteString.copyFrom(HexFormat.of().parseHex(text));
@@ -38,42 +39,45 @@ class ReadIndexContextTest {
   }
 
   @Test
-  void aQuestionOfTikvIsUnderstoodAndAnsweredInItsForm() {
-    ReadIndexContext question = parse(hex(TIKVS_READ));
-    assertThat(question.reads())
+  void aTikvRequestIsParsedAndAnsweredInItsFormat() {
+    ReadIndexContext request = parse(hex(TIKV_REQUEST));
+    assertThat(request.reads())
         .singleElement()
         .satisfies(read -> {
           assertThat(read.getStartTs()).isEqualTo(300);
           assertThat(read.getKeyRanges(0).getEndKey().toStringUtf8()).isEqualTo("b");
         });
-    assertThat(question.judged(read -> Optional.empty())).as("no lock, so no new context").isNull();
+    assertThat(request.checkLocks(read -> Optional.empty()))
+        .as("no lock, so no new context")
+        .isNull();
     LockInfo lock = LockInfo.newBuilder().setLockVersion(7).build();
-    assertThat(question.judged(read -> Optional.of(lock)))
+    assertThat(request.checkLocks(read -> Optional.of(lock)))
         .isEqualTo(hex(UUID + "6c" + "02" + "1007"));
     assertThat(parse(hex(UUID)).reads()).as("a read without a timestamp").isEmpty();
   }
 
   @Test
-  void tikvIsAskedForEachReadAloneAndAnswersByItsNumber() {
-    ByteString asked = ReadIndexContext.question(5, 9, List.of(read(300, "a"), read(400, "b")));
+  void tikvGetsOneNumberedRequestPerRead() {
+    ByteString encoded =
+        ReadIndexContext.encodeRequest(5, 9, List.of(read(300, "a"), read(400, "b")));
     RaftMessage message =
         RaftMessage.newBuilder()
             .setRegionId(2)
             .setMessage(
                 Message.newBuilder()
                     .setMsgType(MessageType.MsgReadIndex)
-                    .addEntries(Entry.newBuilder().setData(asked)))
+                    .addEntries(Entry.newBuilder().setData(encoded)))
             .build();
-    List<ReadIndexContext> questions =
+    List<ReadIndexContext> requests =
         ReadIndexContext.forTikv(message).stream()
             .map(sent -> parse(sent.getMessage().getEntries(0).getData()))
             .toList();
-    assertThat(questions).hasSize(2).allMatch(question -> question.isTikvs());
-    assertThat(questions)
-        .extracting(question -> question.reads().getFirst().getStartTs())
+    assertThat(requests).hasSize(2).allMatch(request -> request.tikvFormat());
+    assertThat(requests)
+        .extracting(request -> request.reads().getFirst().getStartTs())
         .containsExactly(300L, 400L);
-    assertThat(questions).extracting(ReadIndexContext::part).containsExactly(1, 2);
-    assertThat(questions).allMatch(question -> question.peerId() == 5 && question.id() == 9);
+    assertThat(requests).extracting(ReadIndexContext::part).containsExactly(1, 2);
+    assertThat(requests).allMatch(request -> request.peerId() == 5 && request.id() == 9);
 
     // Fields after a lock are ignored, such as this timestamp up to which the region has no locks.
     String name = "00020000000000050000000000000009";
@@ -83,17 +87,17 @@ class ReadIndexContextTest {
   }
 
   @Test
-  void whatNeedsNoOtherFormGoesToTikvAsItIs() {
-    ByteString asked = ReadIndexContext.question(5, 9, List.of());
-    Message.Builder question =
+  void otherMessagesAreSentToTikvUnchanged() {
+    ByteString encoded = ReadIndexContext.encodeRequest(5, 9, List.of());
+    Message.Builder request =
         Message.newBuilder()
             .setMsgType(MessageType.MsgReadIndex)
-            .addEntries(Entry.newBuilder().setData(asked));
-    for (Message.Builder inner : List.of(question, Message.newBuilder())) {
+            .addEntries(Entry.newBuilder().setData(encoded));
+    for (Message.Builder inner : List.of(request, Message.newBuilder())) {
       RaftMessage message = RaftMessage.newBuilder().setMessage(inner).build();
       assertThat(ReadIndexContext.forTikv(message)).containsExactly(message);
     }
-    assertThat(parse(asked).part()).isZero();
+    assertThat(parse(encoded).part()).isZero();
     assertThat(ReadIndexContext.parse(hex("00"))).isNull();
   }
 }

@@ -50,7 +50,7 @@ public final class CheckSecondaryLocks extends Command<CheckSecondaryLocksRespon
           response.addLocks(LockInfos.of(KeyCodec.decode(key), own));
           continue;
         }
-        CommitRecord found = RollbackAction.forbid(changes, reader, key, startTs, record);
+        CommitRecord found = RollbackAction.forbidPrewrite(changes, reader, key, startTs, record);
         response.clearLocks().setCommitTs(found.committedTs());
         result.status(startTs, found.committedTs());
         break;

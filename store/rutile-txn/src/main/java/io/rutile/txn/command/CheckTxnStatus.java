@@ -10,7 +10,7 @@ import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.command.action.RollbackAction;
 import io.rutile.txn.command.action.RollbackAction.IfMissing;
 import io.rutile.txn.command.action.TxnChanges;
-import io.rutile.txn.command.action.TxnFate;
+import io.rutile.txn.command.action.TxnStatusResult;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.LockInfos;
@@ -68,7 +68,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       if (record instanceof Lock lock && lock.startTs() == request.getLockTs()) {
         return lockExists(changes, reader, lock);
       }
-      return fateWithoutLock(changes, reader, record);
+      return statusWithoutLock(changes, reader, record);
     }
   }
 
@@ -87,9 +87,9 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       }
       // A pessimistic lock that names another primary is stale: the transaction has changed its
       // primary.
-      WriteResult<CheckTxnStatusResponse> fate = fateWithoutLock(changes, reader, null);
+      WriteResult<CheckTxnStatusResponse> status = statusWithoutLock(changes, reader, null);
       changes.unlock(encodedKey, lock, lock, 0);
-      return fate;
+      return status;
     }
     if (lock.useAsyncCommit() && !request.getForceSyncCommit()) {
       return uncommitted(changes, lock, Action.NoAction);
@@ -137,12 +137,12 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
         above || TimeStamp.isMax(caller) ? Action.MinCommitTSPushed : Action.NoAction);
   }
 
-  private WriteResult<CheckTxnStatusResponse> fateWithoutLock(
+  private WriteResult<CheckTxnStatusResponse> statusWithoutLock(
       TxnChanges changes, MvccReader reader, @Nullable LockRecord mismatch) {
     IfMissing ifMissing =
         request.getRollbackIfNotExist() ? IfMissing.ROLL_BACK_PROTECTED : IfMissing.REFUSE;
-    TxnFate fate =
-        RollbackAction.fateWithoutLock(
+    TxnStatusResult status =
+        RollbackAction.statusWithoutLock(
             changes,
             reader,
             encodedKey,
@@ -150,11 +150,11 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
             mismatch,
             ifMissing,
             request.getResolvingPessimisticLock());
-    return switch (fate) {
-      case TxnFate.Committed committed -> determined(changes, committed.commitTs());
-      case TxnFate.RolledBack _ -> determined(changes, 0);
-      case TxnFate.RolledBackNow _ -> result(changes, Action.LockNotExistRollback);
-      case TxnFate.LeftAlone _ -> result(changes, Action.LockNotExistDoNothing);
+    return switch (status) {
+      case TxnStatusResult.Committed committed -> determined(changes, committed.commitTs());
+      case TxnStatusResult.RolledBack _ -> determined(changes, 0);
+      case TxnStatusResult.RolledBackNow _ -> result(changes, Action.LockNotExistRollback);
+      case TxnStatusResult.LeftAlone _ -> result(changes, Action.LockNotExistDoNothing);
     };
   }
 

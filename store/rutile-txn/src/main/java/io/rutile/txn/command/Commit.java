@@ -58,7 +58,7 @@ public final class Commit extends Command<CommitResponse> {
         try {
           CommitAction.commit(changes, reader, key, reader.loadLock(key), startTs, commitTs);
         } catch (TxnException refused) {
-          throw explained(refused, env, key);
+          throw withDebugInfo(refused, env, key);
         }
       }
     }
@@ -69,7 +69,7 @@ public final class Commit extends Command<CommitResponse> {
   }
 
   /** A secondary's lock should never be missing, so attach the key's MVCC records for debugging. */
-  private TxnException explained(TxnException refused, CommandEnv env, byte[] key) {
+  private TxnException withDebugInfo(TxnException refused, CommandEnv env, byte[] key) {
     boolean secondary = request.getCommitRole() == CommitRole.Secondary;
     if (secondary && refused.error() instanceof TxnError.TxnLockNotFound lost) {
       return new TxnError.TxnLockNotFound(

@@ -62,7 +62,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     check();
     LockScanner.Batch batch = new LockScanner.Batch();
-    LockScanner.scan(env.snapshot(), from, end, this::isOthers, batch, env.statistics());
+    LockScanner.scan(env.snapshot(), from, end, this::belongsToOtherTxn, batch, env.statistics());
     List<KeyLock> locks = batch.locks();
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
@@ -81,7 +81,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
         .build(PrepareFlashbackToVersionResponse.getDefaultInstance());
   }
 
-  private boolean isOthers(LockRecord record) {
+  private boolean belongsToOtherTxn(LockRecord record) {
     return !(record instanceof Lock lock && lock.startTs() == request.getStartTs());
   }
 

@@ -41,8 +41,8 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
     byte[] end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
     this.lower = request.getReverse() ? end : start;
     this.upper = request.getReverse() ? start : end;
-    ReadSpec asked = ReadSpec.of(request.getVersion(), request.getContext(), false);
-    this.spec = request.getSampleStep() == 0 ? asked : asked.withoutLockCheck();
+    ReadSpec requested = ReadSpec.of(request.getVersion(), request.getContext(), false);
+    this.spec = request.getSampleStep() == 0 ? requested : requested.withoutLockCheck();
   }
 
   @Override

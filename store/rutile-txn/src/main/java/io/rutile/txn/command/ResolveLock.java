@@ -77,7 +77,7 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
       case null -> {}
       case Lock lock -> {
         if (resolve(changes, reader, key, lock, lock)) {
-          tell(result, lock);
+          recordStatus(result, lock);
         }
       }
       case SharedLocks shared -> {
@@ -85,7 +85,7 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
         for (Lock member : shared.members()) {
           if (resolve(changes, reader, key, rest, member)) {
             rest = rest.without(member.startTs());
-            tell(result, member);
+            recordStatus(result, member);
           }
         }
       }
@@ -93,7 +93,7 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
   }
 
   /** Records the status only for a lock that was resolved, since the request alone may be wrong. */
-  private void tell(WriteResult.Builder<ResolveLockResponse> result, Lock resolved) {
+  private void recordStatus(WriteResult.Builder<ResolveLockResponse> result, Lock resolved) {
     result.status(resolved.startTs(), commitTsByStartTs.getOrDefault(resolved.startTs(), 0L));
   }
 

@@ -30,25 +30,25 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
 
   /** Starts a request at the beginning of the region. */
   public ResolveLockScan(ResolveLockRequest request) {
-    this(request, fates(request), Bytes.EMPTY);
+    this(request, txnStatuses(request), Bytes.EMPTY);
   }
 
-  ResolveLockScan(ResolveLockRequest request, Map<Long, Long> fates, byte[] fromKey) {
+  ResolveLockScan(ResolveLockRequest request, Map<Long, Long> txnStatuses, byte[] fromKey) {
     super("resolve_lock", request.getContext(), List.of());
     this.request = request;
-    this.commitTsByStartTs = fates;
+    this.commitTsByStartTs = txnStatuses;
     this.fromKey = fromKey;
   }
 
-  private static Map<Long, Long> fates(ResolveLockRequest request) {
-    Map<Long, Long> fates = new HashMap<>();
+  private static Map<Long, Long> txnStatuses(ResolveLockRequest request) {
+    Map<Long, Long> txnStatuses = new HashMap<>();
     for (TxnInfo txn : request.getTxnInfosList()) {
-      fates.put(txn.getTxn(), txn.getStatus());
+      txnStatuses.put(txn.getTxn(), txn.getStatus());
     }
     if (request.getTxnInfosCount() == 0) {
-      fates.put(request.getStartVersion(), request.getCommitVersion());
+      txnStatuses.put(request.getStartVersion(), request.getCommitVersion());
     }
-    return fates;
+    return txnStatuses;
   }
 
   @Override

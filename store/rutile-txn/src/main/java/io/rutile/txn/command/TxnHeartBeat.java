@@ -55,16 +55,16 @@ public final class TxnHeartBeat extends Command<TxnHeartBeatResponse> {
       throw new TxnError.TxnNotFound(request.getStartVersion(), rawKey).exception();
     }
     TxnChanges changes = new TxnChanges();
-    Lock prolonged = prolonged(lock);
-    if (!prolonged.equals(lock)) {
-      changes.putLock(encodedKey, prolonged);
+    Lock extended = extended(lock);
+    if (!extended.equals(lock)) {
+      changes.putLock(encodedKey, extended);
     }
     return WriteResult.<TxnHeartBeatResponse>builder()
         .changes(changes)
-        .build(TxnHeartBeatResponse.newBuilder().setLockTtl(prolonged.ttl()).build());
+        .build(TxnHeartBeatResponse.newBuilder().setLockTtl(extended.ttl()).build());
   }
 
-  private Lock prolonged(Lock lock) {
+  private Lock extended(Lock lock) {
     Lock.Builder changed = lock.toBuilder();
     if (Long.compareUnsigned(request.getAdviseLockTtl(), lock.ttl()) > 0) {
       changed.ttl(request.getAdviseLockTtl());

@@ -84,8 +84,8 @@ public final class ConcurrencyManager implements ConcurrencyView {
    * Call before requesting a timestamp from the TSO, and pass the timestamp to the result. It
    * updates the limit for timestamps in requests.
    */
-  public LongConsumer beginOracleLook() {
-    return limit.beginLook();
+  public LongConsumer beginTsoSample() {
+    return limit.beginSample();
   }
 
   /** The physical time that PD's TSO should have reached by now; 0 if it is not known yet. */
@@ -94,8 +94,8 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   /** Sets the callback that queries the TSO when a request's timestamp is above the limit. */
-  public void onDoubtfulTimestamp(Runnable look) {
-    limit.onDoubt(look);
+  public void onDoubtfulTimestamp(Runnable callback) {
+    limit.onDoubt(callback);
   }
 
   @Override
@@ -118,7 +118,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
     }
     Slot slot = table.get(encodedKey);
     if (slot != null) {
-      slot.show(check);
+      slot.visit(check);
     }
   }
 
@@ -129,7 +129,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
       return;
     }
     for (Slot slot : range(encodedStart, encodedEnd).values()) {
-      slot.show(check);
+      slot.visit(check);
     }
   }
 
@@ -196,7 +196,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
       return lock;
     }
 
-    void show(LockVisitor check) {
+    void visit(LockVisitor check) {
       Lock published = published();
       if (published != null) {
         check.visit(key, published);

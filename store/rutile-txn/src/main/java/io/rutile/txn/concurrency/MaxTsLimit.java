@@ -32,12 +32,12 @@ final class MaxTsLimit {
    * @param atNanos when it was requested
    * @param disproved the lowest timestamp that it proved impossible, MAX for none
    */
-  private record Seen(long physicalMillis, long atNanos, long disproved) {}
+  private record Sample(long physicalMillis, long atNanos, long disproved) {}
 
   private final Clock clock;
   private final long maxDriftMillis;
-  private volatile @Nullable Seen seen;
-  private volatile Runnable oracle = () -> {};
+  private volatile @Nullable Sample sample;
+  private volatile Runnable requestSample = () -> {};
 
   /** The lowest timestamp that is waiting for the next sample, MAX for none. */
   private final AtomicLong doubted = new AtomicLong(TimeStamp.MAX);
@@ -48,8 +48,8 @@ final class MaxTsLimit {
   }
 
   /** Sets the callback that requests a new sample. */
-  void onDoubt(Runnable look) {
-    oracle = look;
+  void onDoubt(Runnable callback) {
+    requestSample = callback;
   }
 
   /**
@@ -57,23 +57,23 @@ final class MaxTsLimit {
    * response can take seconds, and timestamps issued meanwhile are valid. A sample disproves only
    * timestamps that were doubted before it started.
    */
-  LongConsumer beginLook() {
+  LongConsumer beginSample() {
     long askedNanos = clock.monotonicNanos();
     long suspect = doubted.getAndSet(TimeStamp.MAX);
     return timestamp -> {
       long physical = TimeStamp.physicalMillis(timestamp);
-      Seen before = seen;
+      Sample before = sample;
       if (before == null || physical >= before.physicalMillis()) {
         boolean possible =
             TimeStamp.physicalMillis(suspect) <= physical + EXACT_TOLERANCE.toMillis();
-        seen = new Seen(physical, askedNanos, possible ? TimeStamp.MAX : suspect);
+        sample = new Sample(physical, askedNanos, possible ? TimeStamp.MAX : suspect);
       }
     };
   }
 
   /** The physical time that the TSO should have reached by now; 0 before the first sample. */
   long estimateMillis() {
-    Seen last = seen;
+    Sample last = sample;
     return last == null
         ? 0
         : last.physicalMillis()
@@ -81,7 +81,7 @@ final class MaxTsLimit {
   }
 
   void check(long timestamp, boolean exact) {
-    Seen last = seen;
+    Sample last = sample;
     if (last == null) {
       return;
     }
@@ -95,7 +95,7 @@ final class MaxTsLimit {
       throw invalid(timestamp, TimeStamp.compose(limitMillis, 0));
     }
     doubted.accumulateAndGet(timestamp, (a, b) -> Long.compareUnsigned(a, b) <= 0 ? a : b);
-    oracle.run();
+    requestSample.run();
     throw RegionErrors.serverIsBusy("checking the request's timestamp against PD's TSO");
   }
 

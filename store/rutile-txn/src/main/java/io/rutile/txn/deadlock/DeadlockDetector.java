@@ -115,20 +115,20 @@ public final class DeadlockDetector {
 
   private void report(DeadlockRequestType type, WaitForEntry entry) {
     DeadlockRequest request = DeadlockRequest.newBuilder().setTp(type).setEntry(entry).build();
-    Consumer<DeadlockResponse> told;
+    Consumer<DeadlockResponse> callback;
     boolean local;
     synchronized (this) {
-      told = listener;
+      callback = listener;
       local = leader;
     }
     if (local) {
-      handle(request).ifPresent(told);
+      handle(request).ifPresent(callback);
     } else {
-      session(told).send(request);
+      session(callback).send(request);
     }
   }
 
-  private DeadlockTransport.Session session(Consumer<DeadlockResponse> told) {
+  private DeadlockTransport.Session session(Consumer<DeadlockResponse> callback) {
     long number;
     synchronized (this) {
       if (session != null) {
@@ -141,7 +141,7 @@ public final class DeadlockDetector {
             new DeadlockTransport.Listener() {
               @Override
               public void onDeadlock(DeadlockResponse response) {
-                told.accept(response);
+                callback.accept(response);
               }
 
               @Override

@@ -43,10 +43,10 @@ public final class CompactionScheduler {
   /** A compaction that rewrites less than this is never declined, and does not wait for a slot. */
   static final long SMALL_BYTES = 16L << 20;
 
-  static final long TURN_MILLIS = TimeUnit.SECONDS.toMillis(20);
+  static final long SLOT_MILLIS = TimeUnit.SECONDS.toMillis(20);
 
   /** The end of a slot, in which compactions finish and none starts. */
-  private static final long GUARD_MILLIS = TURN_MILLIS / 4;
+  private static final long GUARD_MILLIS = SLOT_MILLIS / 4;
 
   /** A compaction that has been queued for this long stops waiting for its slot. */
   static final long MAX_WAIT_MILLIS = TimeUnit.MINUTES.toMillis(5);
@@ -77,7 +77,7 @@ public final class CompactionScheduler {
       Compaction compaction,
       double freedBytes,
       double rewrittenBytes,
-      LocalRegions.Turn turn,
+      LocalRegions.TimeSlot slot,
       long sinceNanos,
       BooleanSupplier abandoned,
       Consumer<Outcome> done) {
@@ -127,9 +127,9 @@ public final class CompactionScheduler {
       onWorker(() -> done.accept(Outcome.DECLINED));
       return;
     }
-    LocalRegions.Turn turn = small ? LocalRegions.Turn.ALWAYS : turnAt(range.start());
+    LocalRegions.TimeSlot slot = small ? LocalRegions.TimeSlot.ALWAYS : slotAt(range.start());
     long now = parts.clock().monotonicNanos();
-    queue.add(new Queued(compaction, freed, rewritten, turn, now, abandoned, done));
+    queue.add(new Queued(compaction, freed, rewritten, slot, now, abandoned, done));
     if (!stepping) {
       stepping = true;
       onWorker(this::step);
@@ -137,14 +137,14 @@ public final class CompactionScheduler {
   }
 
   /** A range without a replica here, such as that of a removed one, need not wait for a slot. */
-  private LocalRegions.Turn turnAt(byte[] dataKey) {
+  private LocalRegions.TimeSlot slotAt(byte[] dataKey) {
     for (LocalRegion region : parts.regions().all()) {
       if (Bytes.inRange(
           dataKey, KeyCodec.dataKey(region.start()), KeyCodec.dataEndKey(region.end()))) {
-        return region.turn();
+        return region.slot();
       }
     }
-    return LocalRegions.Turn.ALWAYS;
+    return LocalRegions.TimeSlot.ALWAYS;
   }
 
   private void step() {
@@ -176,12 +176,12 @@ public final class CompactionScheduler {
   private boolean isDue(Queued queued) {
     long waitedMillis =
         TimeUnit.NANOSECONDS.toMillis(parts.clock().monotonicNanos() - queued.sinceNanos);
-    LocalRegions.Turn turn = queued.turn;
-    long intoTurn =
+    LocalRegions.TimeSlot slot = queued.slot;
+    long intoSlot =
         Math.floorMod(
-            parts.clock().wallMillis() - turn.index() * TURN_MILLIS, turn.count() * TURN_MILLIS);
-    return turn.count() == 1
-        || intoTurn < TURN_MILLIS - GUARD_MILLIS
+            parts.clock().wallMillis() - slot.index() * SLOT_MILLIS, slot.count() * SLOT_MILLIS);
+    return slot.count() == 1
+        || intoSlot < SLOT_MILLIS - GUARD_MILLIS
         || waitedMillis >= MAX_WAIT_MILLIS
         || queued.abandoned.getAsBoolean();
   }

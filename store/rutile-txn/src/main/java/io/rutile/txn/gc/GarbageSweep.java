@@ -20,7 +20,7 @@ public interface GarbageSweep {
    * @param maxBytes size of the deletions
    * @param maxScanned records scanned, which bounds how long the snapshot is held
    */
-  record Aim(long safePoint, long nowSeconds, int maxKeys, long maxBytes, long maxScanned) {}
+  record Params(long safePoint, long nowSeconds, int maxKeys, long maxBytes, long maxScanned) {}
 
   /**
    * One batch.
@@ -47,5 +47,5 @@ public interface GarbageSweep {
    *
    * @throws io.rutile.base.error.CorruptionException if a record cannot be read
    */
-  Batch next(RegionSnapshot snapshot, byte[] from, Aim aim);
+  Batch next(RegionSnapshot snapshot, byte[] from, Params params);
 }

@@ -150,9 +150,9 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   @Override
   public void onForeignData() {
     foreignData.incrementAndGet();
-    RetentionGuard informed = guard;
-    if (informed != null) {
-      informed.onForeignData();
+    RetentionGuard current = guard;
+    if (current != null) {
+      current.onForeignData();
     }
   }
 
@@ -204,10 +204,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   }
 
   private boolean saveRetention(SafePoints safePoints) {
-    RetentionGuard informed = guard;
+    RetentionGuard current = guard;
     try {
-      if (informed != null) {
-        informed.save(safePoints.retention());
+      if (current != null) {
+        current.save(safePoints.retention());
       }
       return true;
     } catch (EngineException e) {

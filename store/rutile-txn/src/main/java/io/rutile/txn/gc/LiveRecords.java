@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LiveRecords implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LiveRecords.class);
-  private static final ReadOptions ONCE = ReadOptions.DEFAULT.withFillCache(false);
+  private static final ReadOptions NO_FILL_CACHE = ReadOptions.DEFAULT.withFillCache(false);
 
   /** Steps to try before a seek, which has to search every level. */
   private static final int SEEK_BOUND = Threshold.of(8);
@@ -57,7 +57,7 @@ final class LiveRecords implements AutoCloseable {
   private EngineIterator advanceTo(byte[] key) {
     EngineIterator at = cursor;
     if (at == null) {
-      at = engine.iterator(Cf.WRITE, key, Bytes.EMPTY, ONCE);
+      at = engine.iterator(Cf.WRITE, key, Bytes.EMPTY, NO_FILL_CACHE);
       cursor = at;
       at.seekToFirst();
     }

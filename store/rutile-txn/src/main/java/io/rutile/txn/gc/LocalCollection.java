@@ -346,7 +346,7 @@ final class LocalCollection {
           () -> {
             long before = counts.records();
             try (EngineSnapshot snapshot = engine.snapshot()) {
-              byte[] next = counts.look(snapshot, from, end, MAX_BATCH_SCANNED);
+              byte[] next = counts.scan(snapshot, from, end, MAX_BATCH_SCANNED);
               metrics.scannedRecords.add(counts.records() - before);
               return Optional.ofNullable(next);
             }
@@ -368,8 +368,8 @@ final class LocalCollection {
     }
 
     private void sweep(byte[] from) {
-      GarbageSweep.Aim aim =
-          new GarbageSweep.Aim(
+      GarbageSweep.Params params =
+          new GarbageSweep.Params(
               safePoint,
               TimeUnit.MILLISECONDS.toSeconds(clock.wallMillis()),
               settings.get().batchKeys(),
@@ -379,8 +379,8 @@ final class LocalCollection {
           () ->
               remover.remove(snapshot ->
                   survey == null
-                      ? VersionSweep.next(snapshot, from, end, aim)
-                      : VersionSweep.nextLeftovers(snapshot, from, end, aim)),
+                      ? VersionSweep.next(snapshot, from, end, params)
+                      : VersionSweep.nextLeftovers(snapshot, from, end, params)),
           this::onSwept);
     }
 

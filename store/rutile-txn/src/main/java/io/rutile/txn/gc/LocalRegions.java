@@ -14,10 +14,10 @@ public interface LocalRegions {
    * @param end encoded end key, empty for unbounded
    * @param dataIndex the version of its replicated data
    */
-  record LocalRegion(long id, byte[] start, byte[] end, long dataIndex, Turn turn) {
+  record LocalRegion(long id, byte[] start, byte[] end, long dataIndex, TimeSlot slot) {
     /** A region without other replicas. */
     public LocalRegion(long id, byte[] start, byte[] end, long dataIndex) {
-      this(id, start, end, dataIndex, Turn.ALWAYS);
+      this(id, start, end, dataIndex, TimeSlot.ALWAYS);
     }
 
     public static LocalRegion of(Region region, long storeId, long dataIndex) {
@@ -30,12 +30,12 @@ public interface LocalRegions {
           region.getStartKey().toByteArray(),
           region.getEndKey().toByteArray(),
           dataIndex,
-          new Turn(before, region.getPeersCount()));
+          new TimeSlot(before, region.getPeersCount()));
     }
   }
 
   /** This store's compaction time slot, out of one for each of a region's replicas. */
-  record Turn(int index, int count) {
-    static final Turn ALWAYS = new Turn(0, 1);
+  record TimeSlot(int index, int count) {
+    static final TimeSlot ALWAYS = new TimeSlot(0, 1);
   }
 }

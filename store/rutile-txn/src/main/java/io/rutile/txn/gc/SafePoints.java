@@ -66,11 +66,11 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
 
   /** The highest safe point. */
   public long newest() {
-    long most = cluster;
+    long max = cluster;
     for (long safePoint : keyspaces.values()) {
-      most = Long.compareUnsigned(safePoint, most) > 0 ? safePoint : most;
+      max = Long.compareUnsigned(safePoint, max) > 0 ? safePoint : max;
     }
-    return most;
+    return max;
   }
 
   /** The safe point for one data key. */
@@ -87,23 +87,23 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     if (keyspaces.isEmpty()) {
       return cluster;
     }
-    if (isOfKeyspaces(start) && isOfKeyspaces(end) && start[0] == end[0]) {
+    if (hasKeyspacePrefix(start) && hasKeyspacePrefix(end) && start[0] == end[0]) {
       int first = keyspace(start);
       if (first == keyspace(end) || endsAt(end, first + 1)) {
         return keyspaces.getOrDefault(first, cluster);
       }
     }
-    long least = cluster;
+    long min = cluster;
     for (long safePoint : keyspaces.values()) {
-      least = Long.compareUnsigned(safePoint, least) < 0 ? safePoint : least;
+      min = Long.compareUnsigned(safePoint, min) < 0 ? safePoint : min;
     }
-    return least;
+    return min;
   }
 
   /**
    * An encoded key starts with the key's first eight bytes, which include the mode and keyspace.
    */
-  private static boolean isOfKeyspaces(byte[] encoded) {
+  private static boolean hasKeyspacePrefix(byte[] encoded) {
     return encoded.length >= MODE_AND_KEYSPACE && (encoded[0] == 'x' || encoded[0] == 'r');
   }
 

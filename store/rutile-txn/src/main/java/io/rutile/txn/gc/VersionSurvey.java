@@ -54,7 +54,7 @@ final class VersionSurvey {
    *
    * @return the key to resume from, or null at the end
    */
-  byte @Nullable [] look(EngineReader reader, byte[] from, byte[] end, long maxRecords) {
+  byte @Nullable [] scan(EngineReader reader, byte[] from, byte[] end, long maxRecords) {
     try (EngineIterator writes = reader.iterator(Cf.WRITE, from, end, SCAN)) {
       long seen = 0;
       for (boolean valid = writes.seek(from); valid; valid = writes.next()) {

@@ -31,20 +31,20 @@ final class VersionSweep {
    * @throws io.rutile.base.error.CorruptionException when a record cannot be read
    */
   static GarbageSweep.Batch next(
-      EngineReader reader, byte[] from, byte[] end, GarbageSweep.Aim aim) {
-    return new Run(reader, aim, false).within(from, end);
+      EngineReader reader, byte[] from, byte[] end, GarbageSweep.Params params) {
+    return new Run(reader, params, false).within(from, end);
   }
 
   /** Like {@link #next}, but only for keys with garbage that {@link VersionFilter} cannot drop. */
   static GarbageSweep.Batch nextLeftovers(
-      EngineReader reader, byte[] from, byte[] end, GarbageSweep.Aim aim) {
-    return new Run(reader, aim, true).within(from, end);
+      EngineReader reader, byte[] from, byte[] end, GarbageSweep.Params params) {
+    return new Run(reader, params, true).within(from, end);
   }
 
   /** The state of one batch. Owned by one thread. */
   private static final class Run {
     private final EngineReader reader;
-    private final GarbageSweep.Aim aim;
+    private final GarbageSweep.Params params;
     private final boolean onlyLeftovers;
     private final TxnChanges changes = new TxnChanges();
     private final WriteRef write = new WriteRef();
@@ -53,10 +53,10 @@ final class VersionSweep {
     private int keys;
     private long dueAt = TimeStamp.MAX;
 
-    Run(EngineReader reader, GarbageSweep.Aim aim, boolean onlyLeftovers) {
+    Run(EngineReader reader, GarbageSweep.Params params, boolean onlyLeftovers) {
       this.onlyLeftovers = onlyLeftovers;
       this.reader = reader;
-      this.aim = aim;
+      this.params = params;
     }
 
     GarbageSweep.Batch within(byte[] from, byte[] end) {
@@ -77,9 +77,9 @@ final class VersionSweep {
     }
 
     private boolean isFull() {
-      return keys >= aim.maxKeys()
-          || changes.sizeBytes() >= aim.maxBytes()
-          || scanned >= aim.maxScanned();
+      return keys >= params.maxKeys()
+          || changes.sizeBytes() >= params.maxBytes()
+          || scanned >= params.maxScanned();
     }
 
     /**
@@ -99,7 +99,7 @@ final class VersionSweep {
         scanned++;
         long ts = KeyCodec.timestamp(at);
         WriteType type = write.parse(writes.value()).type();
-        boolean old = Long.compareUnsigned(ts, aim.safePoint()) <= 0;
+        boolean old = Long.compareUnsigned(ts, params.safePoint()) <= 0;
         boolean garbage = old && (kept || type != WriteType.PUT);
         if (garbage && (!onlyLeftovers || VersionFilter.needsWorker(write, !kept))) {
           boolean complete = collect(key);
@@ -121,7 +121,7 @@ final class VersionSweep {
 
     private boolean collect(byte[] key) {
       GcAction.Progress progress =
-          GcAction.collect(changes, reader, key, aim.safePoint(), aim.maxBytes());
+          GcAction.collect(changes, reader, key, params.safePoint(), params.maxBytes());
       scanned += progress.scanned();
       removed += progress.deleted();
       keys++;

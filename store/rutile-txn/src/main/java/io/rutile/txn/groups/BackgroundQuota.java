@@ -51,7 +51,7 @@ public final class BackgroundQuota {
   private final Clock clock;
   private final Timers timers;
   private final double cores;
-  private final CompatCounter.Child taken;
+  private final CompatCounter.Child consumed;
 
   /** In cores; 0 for none. */
   private volatile double pace;
@@ -66,7 +66,7 @@ public final class BackgroundQuota {
   private long releasedNanos;
 
   /** The maximum rate, in cores. */
-  private double most;
+  private double maxRate;
 
   private double rate;
   private double savedNanos;
@@ -77,7 +77,7 @@ public final class BackgroundQuota {
     this.timers = timers;
     this.cores = cores;
     this.filledNanos = clock.monotonicNanos();
-    this.taken =
+    this.consumed =
         metrics
             .counter(
                 "tikv_resource_control_background_resource_consumption",
@@ -115,21 +115,21 @@ public final class BackgroundQuota {
   synchronized void setLimit(long percent) {
     double share = percent <= 0 ? 1 : percent / PERCENT;
     double changed = cores * Math.min(share, TIGHTEST_FROM);
-    if (changed != most) {
-      most = changed;
+    if (changed != maxRate) {
+      maxRate = changed;
       rate = changed;
     }
   }
 
   synchronized void adjust(double load) {
-    double least = Math.min(1, most);
+    double minRate = Math.min(1, maxRate);
     if (load > TIGHTEN_FROM) {
       double pressure = Math.min(1, (load - TIGHTEN_FROM) / (TIGHTEST_FROM - TIGHTEN_FROM));
-      rate = Math.min(rate, most + (least - most) * pressure);
-    } else if (rate < LEEWAY * most && load < LEEWAY * TIGHTEN_FROM) {
-      rate = Math.min(most, rate * RECOVERY);
+      rate = Math.min(rate, maxRate + (minRate - maxRate) * pressure);
+    } else if (rate < LEEWAY * maxRate && load < LEEWAY * TIGHTEN_FROM) {
+      rate = Math.min(maxRate, rate * RECOVERY);
     } else {
-      rate = most;
+      rate = maxRate;
     }
   }
 
@@ -149,15 +149,15 @@ public final class BackgroundQuota {
 
   /** Charges a blocking job for its work, and completes when it may continue. */
   public CompletableFuture<Void> afterWorking(long nanos) {
-    CompletableFuture<Void> turn = new CompletableFuture<>();
+    CompletableFuture<Void> ready = new CompletableFuture<>();
     if (isPaced()) {
-      take(nanos);
-      if (admit(jobs, () -> turn.complete(null))) {
-        return turn;
+      charge(nanos);
+      if (admit(jobs, () -> ready.complete(null))) {
+        return ready;
       }
     }
-    turn.complete(null);
-    return turn;
+    ready.complete(null);
+    return ready;
   }
 
   private boolean admit(Queue<Runnable> queue, Runnable step) {
@@ -227,13 +227,13 @@ public final class BackgroundQuota {
       try {
         task.run();
       } finally {
-        take(clock.monotonicNanos() - began);
+        charge(clock.monotonicNanos() - began);
       }
     };
   }
 
-  private synchronized void take(long nanos) {
-    taken.add(TimeUnit.NANOSECONDS.toMicros(nanos));
+  private synchronized void charge(long nanos) {
+    consumed.add(TimeUnit.NANOSECONDS.toMicros(nanos));
     fill();
     long cost = Math.max(nanos, MIN_STEP_NANOS);
     double refund = Math.min(prepaidNanos, estimateNanos);

@@ -108,22 +108,22 @@ public final class ResourceGroups {
 
   public TaskPriority priorityOf(Context context) {
     Groups known = groups;
-    Priority wished = Priority.of(context.getPriority());
+    Priority requested = Priority.of(context.getPriority());
     if (known == Groups.NONE) {
-      return new TaskPriority(wished, false);
+      return new TaskPriority(requested, false);
     }
     ResourceControlContext control = context.getResourceControlContext();
     long rank = control.getOverridePriority();
     if (!known.differ) {
-      return new TaskPriority(rank == 0 ? wished : ranked(rank, wished), false);
+      return new TaskPriority(rank == 0 ? requested : ranked(rank, requested), false);
     }
     Group group = known.of(control.getResourceGroupName());
     return new TaskPriority(
-        ranked(rank == 0 ? group.rank : rank, wished), isBackground(group, context));
+        ranked(rank == 0 ? group.rank : rank, requested), isBackground(group, context));
   }
 
-  private static Priority ranked(long rank, Priority wished) {
-    return rank < MEDIUM_FROM ? Priority.LOW : rank < HIGH_FROM ? wished : Priority.HIGH;
+  private static Priority ranked(long rank, Priority requested) {
+    return rank < MEDIUM_FROM ? Priority.LOW : rank < HIGH_FROM ? requested : Priority.HIGH;
   }
 
   private static boolean isBackground(Group group, Context context) {

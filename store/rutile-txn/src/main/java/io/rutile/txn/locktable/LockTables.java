@@ -76,16 +76,16 @@ public final class LockTables {
             .setPeer(request.getPeer())
             .setApiVersion(request.getApiVersion())
             .build();
-    LockTable fresh = new LockTable(region, snapshot.term(), budget);
+    LockTable created = new LockTable(region, snapshot.term(), budget);
     return tables.merge(
         snapshot.regionId(),
-        fresh,
+        created,
         (old, _) -> {
           if (old.compareWith(snapshot.term(), region.getRegionEpoch().getVersion()) >= 0) {
             return old;
           }
           old.discard();
-          return fresh;
+          return created;
         });
   }
 

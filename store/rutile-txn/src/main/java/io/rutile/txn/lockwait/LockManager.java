@@ -210,10 +210,10 @@ public final class LockManager implements LockEvents {
     queue.lastRelease = lock;
     queue.lastWakeNanos = clock.monotonicNanos();
     List<Waiter> head = queue.popHead();
-    boolean told = wake(queue, head, actions);
+    boolean conflicted = wake(queue, head, actions);
     if (queue.isEmpty()) {
       queues.remove(ByteString.copyFrom(lock.encodedKey()));
-    } else if (told && !queue.sweepScheduled) {
+    } else if (conflicted && !queue.sweepScheduled) {
       queue.sweepScheduled = true;
       scheduleSweep(lock.encodedKey(), wakeUpDelay.toNanos());
     }
@@ -223,7 +223,7 @@ public final class LockManager implements LockEvents {
    * Fails or resumes waiters that have left their queue. Returns whether any got a write conflict.
    */
   private boolean wake(KeyQueue queue, List<Waiter> woken, List<Runnable> actions) {
-    boolean told = false;
+    boolean conflicted = false;
     ReleasedLock release = queue.lastRelease;
     wakeUps.add(woken.size());
     for (Waiter waiter : woken) {
@@ -232,11 +232,11 @@ public final class LockManager implements LockEvents {
       if (request.resumable()) {
         actions.add(() -> request.answers().resume(() -> onReleased(List.of(release))));
       } else {
-        told = true;
+        conflicted = true;
         actions.add(() -> request.answers().refuse(conflict(request, release)));
       }
     }
-    return told;
+    return conflicted;
   }
 
   private static TxnError conflict(WaitRequest request, ReleasedLock release) {
@@ -316,8 +316,8 @@ public final class LockManager implements LockEvents {
    * while.
    */
   private void reportHolder(byte[] encodedKey) {
-    List<WaitForEntry> gone = new ArrayList<>();
-    List<WaitForEntry> fresh = new ArrayList<>();
+    List<WaitForEntry> staleEdges = new ArrayList<>();
+    List<WaitForEntry> newEdges = new ArrayList<>();
     synchronized (this) {
       KeyQueue queue = queues.get(ByteString.copyFrom(encodedKey));
       if (queue == null || !queue.reportScheduled) {
@@ -332,14 +332,14 @@ public final class LockManager implements LockEvents {
       for (Waiter waiter : queue.all()) {
         List<WaitForEntry> edges = waiter.edges();
         if (!waiter.request.firstLock() && !edges.equals(waiter.reported)) {
-          gone.addAll(waiter.reported);
-          fresh.addAll(edges);
+          staleEdges.addAll(waiter.reported);
+          newEdges.addAll(edges);
           waiter.reported = edges;
         }
       }
     }
-    gone.forEach(detector::cleanUpWaitFor);
-    fresh.forEach(detector::detect);
+    staleEdges.forEach(detector::cleanUpWaitFor);
+    newEdges.forEach(detector::detect);
   }
 
   private void onTimeout(Waiter waiter) {

@@ -46,7 +46,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
 
   @Override
   public void waitForLock(
-      LockWait wait, CompletableFuture<PessimisticLockResponse> reply, Runnable again) {
+      LockWait wait, CompletableFuture<PessimisticLockResponse> reply, Runnable retry) {
     notLocked = null;
     long left = deadlineNanos - clock.monotonicNanos();
     if (!wait.mayWait() || command.request().getWaitTimeout() < 0 || left <= 0) {
@@ -54,20 +54,23 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
       return;
     }
     waitsSinceNanos = clock.monotonicNanos();
-    manager.await(request(wait, new Answers(reply, again)), wait.lock(), left);
+    manager.await(request(wait, new Answers(reply, retry)), wait.lock(), left);
   }
 
   /** Adds the lock wait time to a response. */
-  public PessimisticLockResponse tell(PessimisticLockResponse response) {
+  public PessimisticLockResponse withWaitTime(PessimisticLockResponse response) {
     if (waitedNanos == 0) {
       return response;
     }
-    PessimisticLockResponse.Builder told =
+    PessimisticLockResponse.Builder builder =
         (response.getErrorsCount() > 0 ? command.withResult(response) : response).toBuilder();
-    told.getExecDetailsV2Builder().getWriteDetailBuilder().setPessimisticLockWaitNanos(waitedNanos);
-    TimeDetailV2.Builder time = told.getExecDetailsV2Builder().getTimeDetailV2Builder();
+    builder
+        .getExecDetailsV2Builder()
+        .getWriteDetailBuilder()
+        .setPessimisticLockWaitNanos(waitedNanos);
+    TimeDetailV2.Builder time = builder.getExecDetailsV2Builder().getTimeDetailV2Builder();
     time.setTotalRpcWallTimeNs(time.getTotalRpcWallTimeNs() + waitedNanos);
-    return told.build();
+    return builder.build();
   }
 
   private void waited() {
@@ -97,11 +100,11 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
 
   private final class Answers implements WaitRequest.Answers {
     private final CompletableFuture<PessimisticLockResponse> reply;
-    private final Runnable again;
+    private final Runnable retry;
 
-    Answers(CompletableFuture<PessimisticLockResponse> reply, Runnable again) {
+    Answers(CompletableFuture<PessimisticLockResponse> reply, Runnable retry) {
       this.reply = reply;
-      this.again = again;
+      this.retry = retry;
     }
 
     @Override
@@ -121,7 +124,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
       waited();
       notLocked = onNotLocked;
       Async.whenComplete(reply, (response, failure) -> ended(response, failure));
-      again.run();
+      retry.run();
     }
 
     private void ended(@Nullable PessimisticLockResponse response, @Nullable Throwable failure) {

@@ -24,7 +24,7 @@ public final class RangeProperties {
   private long puts;
   private long deletes;
   private long versions;
-  private long mostVersions;
+  private long maxRowVersions;
 
   private RangeProperties() {}
 
@@ -33,30 +33,30 @@ public final class RangeProperties {
     RangeProperties properties = new RangeProperties();
     properties.count(engine, start, end);
     Map<String, String> named = new LinkedHashMap<>();
-    long least = properties.versions == 0 ? 0 : properties.oldest;
-    named.put("mvcc.min_ts", Long.toUnsignedString(least));
+    long minTs = properties.versions == 0 ? 0 : properties.oldest;
+    named.put("mvcc.min_ts", Long.toUnsignedString(minTs));
     named.put("mvcc.max_ts", Long.toUnsignedString(properties.newest));
     named.put("mvcc.num_rows", Long.toString(properties.rows));
     named.put("mvcc.num_puts", Long.toString(properties.puts));
     named.put("mvcc.num_deletes", Long.toString(properties.deletes));
     named.put("mvcc.num_versions", Long.toString(properties.versions));
-    named.put("mvcc.max_row_versions", Long.toString(properties.mostVersions));
+    named.put("mvcc.max_row_versions", Long.toString(properties.maxRowVersions));
     return named;
   }
 
   private void count(EngineReader engine, byte[] start, byte[] end) {
     WriteRef write = new WriteRef();
     byte @Nullable [] row = null;
-    long ofRow = 0;
+    long rowVersions = 0;
     try (EngineIterator writes = engine.iterator(Cf.WRITE, start, end, SCAN)) {
       for (boolean valid = writes.seekToFirst(); valid; valid = writes.next()) {
         byte[] key = writes.key();
         if (row == null || !KeyCodec.isVersionOf(key, row)) {
           row = KeyCodec.truncateTimestamp(key);
           rows++;
-          ofRow = 0;
+          rowVersions = 0;
         }
-        mostVersions = Math.max(mostVersions, ++ofRow);
+        maxRowVersions = Math.max(maxRowVersions, ++rowVersions);
         versions++;
         long timestamp = KeyCodec.timestamp(key);
         oldest = Long.compareUnsigned(timestamp, oldest) < 0 ? timestamp : oldest;

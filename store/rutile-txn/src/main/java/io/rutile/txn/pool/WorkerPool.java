@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A thread pool with three priority queues, served in order: high, normal, low. One poll in {@link
- * #FAIRNESS_TURNS} checks the low queue first, so that it cannot starve.
+ * #FAIRNESS_INTERVAL} checks the low queue first, so that it cannot starve.
  *
  * <p>Admission is bounded by the number of queued tasks; admitted work may resume without limit.
  * The semaphore counts queued tasks, and a worker acquires one permit per task.
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class WorkerPool implements TaskPool {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
-  private static final int FAIRNESS_TURNS = 32;
+  private static final int FAIRNESS_INTERVAL = 32;
 
   /**
    * Tasks, including reads, end quickly once the pool is closed. One that does not must not keep
@@ -195,10 +195,10 @@ public final class WorkerPool implements TaskPool {
   }
 
   private void work() {
-    int turn = 0;
+    int polls = 0;
     while (true) {
       available.acquireUninterruptibly();
-      Runnable task = next(++turn % FAIRNESS_TURNS == 0);
+      Runnable task = next(++polls % FAIRNESS_INTERVAL == 0);
       if (task == null) {
         return;
       }
@@ -209,7 +209,7 @@ public final class WorkerPool implements TaskPool {
       // An estimate: losing a sample to another worker does no harm.
       long average = averageTaskNanos;
       averageTaskNanos = average + ((spent - average) >> AVERAGE_SHIFT);
-      if ((turn & TaskTimes.TIMED - 1) == 1) {
+      if ((polls & TaskTimes.TIMED - 1) == 1) {
         times.ran(spent);
       }
     }

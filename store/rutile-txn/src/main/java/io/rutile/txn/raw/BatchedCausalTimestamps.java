@@ -86,21 +86,22 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
 
   private void fetch() {
     int count;
-    long askedIn;
+    long requestEpoch;
     synchronized (this) {
       count = Math.max(batch, waiting.size());
-      askedIn = epoch;
+      requestEpoch = epoch;
     }
     Async.whenComplete(
-        oracle.apply(count), (last, failure) -> fetched(last, failure, count, askedIn));
+        oracle.apply(count), (last, failure) -> fetched(last, failure, count, requestEpoch));
   }
 
-  private void fetched(@Nullable Long last, @Nullable Throwable failure, int count, long askedIn) {
+  private void fetched(
+      @Nullable Long last, @Nullable Throwable failure, int count, long requestEpoch) {
     Queue<CompletableFuture<Long>> served = new ArrayDeque<>();
     Queue<Long> stamps = new ArrayDeque<>();
     boolean again;
     synchronized (this) {
-      again = last != null && askedIn != epoch;
+      again = last != null && requestEpoch != epoch;
       if (last != null && !again) {
         nextTs = last - count + 1;
         left = count;

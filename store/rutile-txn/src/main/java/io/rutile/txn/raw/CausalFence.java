@@ -19,10 +19,10 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 final class CausalFence {
-  private record Reign(long term, long rangeVersion) {}
+  private record Leadership(long term, long rangeVersion) {}
 
   private final CausalTimestamps timestamps;
-  private final Map<Long, Reign> reignOfRegion = new ConcurrentHashMap<>();
+  private final Map<Long, Leadership> leadershipByRegion = new ConcurrentHashMap<>();
 
   /** The number of writes in flight, by the floor when they began. Guarded by this. */
   private final TreeMap<Long, Integer> open = new TreeMap<>();
@@ -40,10 +40,10 @@ final class CausalFence {
    * @param rangeVersion the version of the region's epoch
    */
   CompletionStage<Long> next(long regionId, long term, long rangeVersion) {
-    Reign reign = new Reign(term, rangeVersion);
-    if (!reign.equals(reignOfRegion.get(regionId))) {
+    Leadership leadership = new Leadership(term, rangeVersion);
+    if (!leadership.equals(leadershipByRegion.get(regionId))) {
       timestamps.flush();
-      reignOfRegion.put(regionId, reign);
+      leadershipByRegion.put(regionId, leadership);
     }
     return timestamps.next();
   }

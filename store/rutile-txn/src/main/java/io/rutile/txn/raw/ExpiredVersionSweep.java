@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpiredVersionSweep implements GarbageSweep {
   @Override
-  public Batch next(RegionSnapshot snapshot, byte[] from, Aim aim) {
-    Run run = new Run(aim);
+  public Batch next(RegionSnapshot snapshot, byte[] from, Params params) {
+    Run run = new Run(params);
     RawVersionSweep.scan(snapshot, from, run::over);
     return new Batch(
         run.modifies, run.bytes, run.next, run.scanned, run.modifies.size(), run.dueAt);
@@ -38,7 +38,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
 
   /** The state of one batch. Owned by one thread. */
   private static final class Run {
-    private final Aim aim;
+    private final Params params;
     private final List<Modify> modifies = new ArrayList<>();
     private long bytes;
     private long scanned;
@@ -46,15 +46,17 @@ final class ExpiredVersionSweep implements GarbageSweep {
     private long dueAt = TimeStamp.MAX;
     private byte @Nullable [] next;
 
-    Run(Aim aim) {
-      this.aim = aim;
+    Run(Params params) {
+      this.params = params;
     }
 
     void over(EngineIterator versions) {
       while (versions.valid() && next == null) {
         byte[] key = KeyCodec.truncateTimestamp(versions.key());
         boolean full =
-            keys >= aim.maxKeys() || bytes >= aim.maxBytes() || scanned >= aim.maxScanned();
+            keys >= params.maxKeys()
+                || bytes >= params.maxBytes()
+                || scanned >= params.maxScanned();
         if (full || !walk(versions, key)) {
           next = key;
         }
@@ -67,7 +69,7 @@ final class ExpiredVersionSweep implements GarbageSweep {
      */
     private boolean walk(EngineIterator versions, byte[] key) {
       Deque<byte[]> oldestFirst = new ArrayDeque<>();
-      long capacity = Math.max(1, (aim.maxBytes() - bytes) / versions.key().length);
+      long capacity = Math.max(1, (params.maxBytes() - bytes) / versions.key().length);
       boolean anyExpired = false;
       boolean complete = true;
       long blockedUntil = TimeStamp.MAX;
@@ -76,8 +78,9 @@ final class ExpiredVersionSweep implements GarbageSweep {
         byte[] version = versions.key();
         long ts = KeyCodec.timestamp(version);
         RawValue written = RawFormatV2.INSTANCE.visible(versions.value(), 0);
-        if (Long.compareUnsigned(ts, aim.safePoint()) > 0
-            || (written != null && !RawFormat.expired(written.expireSeconds(), aim.nowSeconds()))) {
+        if (Long.compareUnsigned(ts, params.safePoint()) > 0
+            || (written != null
+                && !RawFormat.expired(written.expireSeconds(), params.nowSeconds()))) {
           oldestFirst.clear();
           anyExpired = false;
           complete = true;

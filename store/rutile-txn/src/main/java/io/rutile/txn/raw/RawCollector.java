@@ -183,12 +183,12 @@ public final class RawCollector implements GcJob {
                         if (snapshot == null) {
                           fail(failure);
                         } else {
-                          look(snapshot);
+                          sweepSnapshot(snapshot);
                         }
                       }));
     }
 
-    private void look(RegionSnapshot taken) {
+    private void sweepSnapshot(RegionSnapshot taken) {
       GarbageSweep.Batch batch;
       long term;
       try (RegionSnapshot snapshot = taken) {
@@ -197,7 +197,7 @@ public final class RawCollector implements GcJob {
         }
         term = snapshot.term();
         byte[] begin = from == null ? snapshot.startKey() : from;
-        batch = sweep.next(snapshot, begin, aim());
+        batch = sweep.next(snapshot, begin, params());
       } catch (RuntimeException e) {
         fail(e);
         return;
@@ -213,8 +213,8 @@ public final class RawCollector implements GcJob {
       gc.remover().afterWriting(batch.bytes(), () -> write(batch, term));
     }
 
-    private GarbageSweep.Aim aim() {
-      return new GarbageSweep.Aim(
+    private GarbageSweep.Params params() {
+      return new GarbageSweep.Params(
           safePoint,
           TimeUnit.MILLISECONDS.toSeconds(gc.clock().wallMillis()),
           gc.settings().get().batchKeys(),

@@ -95,8 +95,9 @@ public final class RawExpiry implements GcJob {
         });
   }
 
-  private GarbageSweep.Batch sweep(RegionSnapshot snapshot, byte[] from, GarbageSweep.Aim aim) {
-    GarbageSweep.Batch batch = expired.next(snapshot, from, aim);
+  private GarbageSweep.Batch sweep(
+      RegionSnapshot snapshot, byte[] from, GarbageSweep.Params params) {
+    GarbageSweep.Batch batch = expired.next(snapshot, from, params);
     scanned += batch.scanned();
     return batch;
   }

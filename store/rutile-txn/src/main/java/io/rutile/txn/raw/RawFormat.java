@@ -66,7 +66,7 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
   }
 
   /** The CF of an API V1 request: any data CF, or the default CF if none is named. */
-  static Cf familyV1(String name) {
+  static Cf cfV1(String name) {
     return switch (name) {
       case "", "default" -> Cf.DEFAULT;
       case "lock" -> Cf.LOCK;

@@ -26,7 +26,7 @@ final class RawFormatV1 implements RawFormat {
 
   @Override
   public Cf family(String name) {
-    return RawFormat.familyV1(name);
+    return RawFormat.cfV1(name);
   }
 
   @Override

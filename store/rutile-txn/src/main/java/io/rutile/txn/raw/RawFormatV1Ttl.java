@@ -25,7 +25,7 @@ final class RawFormatV1Ttl implements RawFormat {
 
   @Override
   public Cf family(String name) {
-    return RawFormat.familyV1(name);
+    return RawFormat.cfV1(name);
   }
 
   @Override

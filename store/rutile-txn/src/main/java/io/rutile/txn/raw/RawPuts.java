@@ -115,7 +115,7 @@ final class RawPuts {
                   "raw_put failed with an internal error: " + Async.unwrap(failure))
               .error();
       answer(group, RawPutResponse.newBuilder().setRegionError(unknown).build());
-    } else if (group.changes.size() > 1 && isForOne(response.getRegionError())) {
+    } else if (group.changes.size() > 1 && mayBeCausedByOnePut(response.getRegionError())) {
       writeOneByOne(group);
     } else {
       answer(group, response);
@@ -123,7 +123,7 @@ final class RawPuts {
   }
 
   /** Whether a single put may have caused the error. Nothing was written then. */
-  private static boolean isForOne(Error error) {
+  private static boolean mayBeCausedByOnePut(Error error) {
     return error.hasKeyNotInRegion() || error.hasRaftEntryTooLarge();
   }
 

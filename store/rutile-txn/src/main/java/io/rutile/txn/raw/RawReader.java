@@ -112,8 +112,8 @@ final class RawReader {
     }
     long found = 0;
     byte[] previous = null;
-    ReadOptions how = options.withEntries(limit);
-    try (InPlaceCursor cursor = snapshot.inPlace(cf, lower, upper, how)) {
+    ReadOptions scanOptions = options.withEntries(limit);
+    try (InPlaceCursor cursor = snapshot.inPlace(cf, lower, upper, scanOptions)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
         if (format.verbatim()) {
@@ -125,7 +125,7 @@ final class RawReader {
           byte[] key = format.encodedKeyOf(cursor.key());
           boolean older = format.versioned() && Arrays.equals(key, previous);
           previous = key;
-          found += !older && show(key, copyValue(cursor), keyOnly, sink) ? 1 : 0;
+          found += !older && emit(key, copyValue(cursor), keyOnly, sink) ? 1 : 0;
         }
         if (found == limit) {
           break;
@@ -175,7 +175,7 @@ final class RawReader {
           pause(cursor);
         }
         pause(cursor);
-        found += show(key, stored, keyOnly, sink) ? 1 : 0;
+        found += emit(key, stored, keyOnly, sink) ? 1 : 0;
       }
     }
   }
@@ -190,7 +190,7 @@ final class RawReader {
   }
 
   /** Passes the entry to the sink unless it is expired or deleted. Returns whether it did. */
-  private boolean show(byte[] encodedKey, byte[] stored, boolean keyOnly, PairSink sink) {
+  private boolean emit(byte[] encodedKey, byte[] stored, boolean keyOnly, PairSink sink) {
     RawValue value = format.visible(stored, nowSeconds);
     if (value != null) {
       sink.add(format.decodeKey(encodedKey), keyOnly ? Bytes.EMPTY : value.value());

@@ -119,7 +119,7 @@ public final class RawReads {
             (snapshot, memory) -> {
               RawReader reader = reader(snapshot, request.getCf(), context);
               RawBatchGetResponse.Builder response = RawBatchGetResponse.newBuilder();
-              Consumer<KvPair> sink = gathering(memory, response::addPairs);
+              Consumer<KvPair> sink = reserving(memory, response::addPairs);
               for (int from = 0; from < keys.size(); ) {
                 from +=
                     getAll(
@@ -151,7 +151,7 @@ public final class RawReads {
   }
 
   /** A sink that reserves memory for each pair. */
-  private static Consumer<KvPair> gathering(RequestMemory memory, Consumer<KvPair> pairs) {
+  private static Consumer<KvPair> reserving(RequestMemory memory, Consumer<KvPair> pairs) {
     return pair -> {
       memory.reserveRow(pair.getKey().size() + (long) pair.getValue().size());
       pairs.accept(pair);

@@ -26,8 +26,8 @@ public final class RawVersionSweep implements GarbageSweep {
   private static final byte[] AFTER_RAW_KEYS = {'s'};
 
   @Override
-  public Batch next(RegionSnapshot snapshot, byte[] from, Aim aim) {
-    Run run = new Run(aim);
+  public Batch next(RegionSnapshot snapshot, byte[] from, Params params) {
+    Run run = new Run(params);
     scan(snapshot, from, run::over);
     return run.batch();
   }
@@ -56,7 +56,7 @@ public final class RawVersionSweep implements GarbageSweep {
 
   /** The state of one batch. Owned by one thread. */
   private static final class Run {
-    private final Aim aim;
+    private final Params params;
     private final List<Modify> modifies = new ArrayList<>();
     private long bytes;
     private long scanned;
@@ -64,8 +64,8 @@ public final class RawVersionSweep implements GarbageSweep {
     private long dueAt = TimeStamp.MAX;
     private byte @Nullable [] next;
 
-    Run(Aim aim) {
-      this.aim = aim;
+    Run(Params params) {
+      this.params = params;
     }
 
     Batch batch() {
@@ -82,7 +82,9 @@ public final class RawVersionSweep implements GarbageSweep {
     }
 
     private boolean isFull() {
-      return keys >= aim.maxKeys() || bytes >= aim.maxBytes() || scanned >= aim.maxScanned();
+      return keys >= params.maxKeys()
+          || bytes >= params.maxBytes()
+          || scanned >= params.maxScanned();
     }
 
     /** Scans the versions of a key. Returns false if it must be scanned again in the next batch. */
@@ -95,10 +97,10 @@ public final class RawVersionSweep implements GarbageSweep {
       while (valid && KeyCodec.isVersionOf(versions.key(), key)) {
         byte[] at = versions.key();
         long ts = KeyCodec.timestamp(at);
-        boolean old = Long.compareUnsigned(ts, aim.safePoint()) <= 0;
+        boolean old = Long.compareUnsigned(ts, params.safePoint()) <= 0;
         scanned++;
         if (old && newestSeen) {
-          if (bytes >= aim.maxBytes()) {
+          if (bytes >= params.maxBytes()) {
             return false;
           }
           remove(at);
@@ -120,7 +122,7 @@ public final class RawVersionSweep implements GarbageSweep {
 
     /** Whether the version is deleted or expired. Also records when it becomes garbage. */
     private boolean isGone(byte[] stored, long ts) {
-      RawValue value = RawFormatV2.INSTANCE.visible(stored, aim.nowSeconds());
+      RawValue value = RawFormatV2.INSTANCE.visible(stored, params.nowSeconds());
       if (value == null) {
         due(ts);
         return true;
@@ -137,7 +139,7 @@ public final class RawVersionSweep implements GarbageSweep {
     }
 
     private void due(long timestamp) {
-      if (Long.compareUnsigned(timestamp, aim.safePoint()) > 0
+      if (Long.compareUnsigned(timestamp, params.safePoint()) > 0
           && Long.compareUnsigned(timestamp, dueAt) < 0) {
         dueAt = timestamp;
       }

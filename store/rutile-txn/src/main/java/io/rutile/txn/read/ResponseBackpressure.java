@@ -13,21 +13,21 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ResponseBackpressure {
   /** Longer than a working transport needs to send something. */
-  static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  static final long STALL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long BYPASS_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final MemoryQuota memory;
   private final Clock clock;
 
   /** No query waits before this time. */
-  private volatile long restsUntilNanos;
+  private volatile long bypassUntilNanos;
 
   public ResponseBackpressure(MemoryQuota memory, Clock clock) {
     this.memory = memory;
     this.clock = clock;
-    this.restsUntilNanos = clock.monotonicNanos();
+    this.bypassUntilNanos = clock.monotonicNanos();
   }
 
   /** Whether {@link #await} has no reason to wait. */
@@ -37,20 +37,20 @@ public final class ResponseBackpressure {
 
   /** Waits until there is room for another large response, or usage stops falling. */
   public void await() {
-    long least = Long.MAX_VALUE;
+    long minUsed = Long.MAX_VALUE;
     long now = clock.monotonicNanos();
-    long leastSince = now;
+    long minUsedSince = now;
     for (long used = memory.usedBytes();
-        used > memory.limitBytes() / 2 && now - restsUntilNanos >= 0;
+        used > memory.limitBytes() / 2 && now - bypassUntilNanos >= 0;
         used = memory.usedBytes()) {
-      if (used < least) {
-        least = used;
-        leastSince = now;
-      } else if (now - leastSince >= PATIENCE_NANOS) {
-        restsUntilNanos = now + REST_NANOS;
+      if (used < minUsed) {
+        minUsed = used;
+        minUsedSince = now;
+      } else if (now - minUsedSince >= STALL_TIMEOUT_NANOS) {
+        bypassUntilNanos = now + BYPASS_NANOS;
         return;
       }
-      if (!clock.awaitMonotonic(now + LOOK_NANOS)) {
+      if (!clock.awaitMonotonic(now + POLL_NANOS)) {
         return;
       }
       now = clock.monotonicNanos();

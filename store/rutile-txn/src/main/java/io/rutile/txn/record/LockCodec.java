@@ -94,9 +94,9 @@ public final class LockCodec {
     }
   }
 
-  private static void writeU64(byte mark, long value, ByteWriter out) {
+  private static void writeU64(byte tag, long value, ByteWriter out) {
     if (value != 0) {
-      out.writeByte(mark);
+      out.writeByte(tag);
       out.writeLong(value);
     }
   }
@@ -129,12 +129,12 @@ public final class LockCodec {
 
   private static SharedLocks decodeShared(ByteReader in) {
     boolean shrinkOnly = false;
-    byte mark = in.readByte();
-    if (mark == SHARED_FLAGS) {
+    byte tag = in.readByte();
+    if (tag == SHARED_FLAGS) {
       shrinkOnly = (in.readByte() & SHRINK_ONLY) != 0;
-      mark = in.readByte();
+      tag = in.readByte();
     }
-    if (mark != SHARED_MEMBERS) {
+    if (tag != SHARED_MEMBERS) {
       throw corrupt("shared lock record without members");
     }
     int count = readCount(in, 1);
@@ -167,8 +167,8 @@ public final class LockCodec {
     return lock.build();
   }
 
-  private static boolean decodeField(byte mark, ByteReader in, Lock.Builder lock) {
-    switch (mark) {
+  private static boolean decodeField(byte tag, ByteReader in, Lock.Builder lock) {
+    switch (tag) {
       case SHORT_VALUE -> lock.shortValue(in.readBytes(in.readUnsignedByte()));
       case FOR_UPDATE_TS -> lock.forUpdateTs(in.readLong());
       case TXN_SIZE -> lock.txnSize(in.readLong());

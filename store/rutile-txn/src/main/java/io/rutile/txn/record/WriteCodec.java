@@ -65,8 +65,8 @@ public final class WriteCodec {
     }
   }
 
-  private static boolean parseField(byte mark, ByteReader in, WriteRef into) {
-    switch (mark) {
+  private static boolean parseField(byte tag, ByteReader in, WriteRef into) {
+    switch (tag) {
       case LockCodec.SHORT_VALUE -> {
         into.shortValueLength = in.readUnsignedByte();
         into.shortValueOffset = in.position();

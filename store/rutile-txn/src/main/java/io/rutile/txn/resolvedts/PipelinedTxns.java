@@ -18,7 +18,7 @@ public final class PipelinedTxns {
   /** By start_ts, least recently updated first. */
   private final Map<Long, Long> floors = new LinkedHashMap<>();
 
-  public synchronized void tell(TxnStatus status) {
+  public synchronized void update(TxnStatus status) {
     long floor = floorOf(status);
     if (status.getStartTs() == 0 || floor == 0) {
       return;

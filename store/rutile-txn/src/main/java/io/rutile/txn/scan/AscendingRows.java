@@ -152,7 +152,7 @@ final class AscendingRows extends NewestRows {
     boolean hasVersions = isOnHeldKey();
     done = hasVersions;
     if (readsThrough(key, record)) {
-      return showLocked(record);
+      return emitLocked(record);
     }
     return hasVersions && readVersions();
   }
@@ -165,7 +165,7 @@ final class AscendingRows extends NewestRows {
         && plain.read(writes.valueAddress(), writes.valueLength())) {
       deadRun.end();
       writeStatistics.countFlow(writes.valueLength());
-      return showPlain(writes.keyAddress(), cursorKeyLength(), timestamp);
+      return emitPlain(writes.keyAddress(), cursorKeyLength(), timestamp);
     }
     holdKey();
     boolean settled = Long.compareUnsigned(timestamp, spec.readTs()) <= 0;
@@ -182,7 +182,7 @@ final class AscendingRows extends NewestRows {
       return false;
     }
     deadRun.end();
-    return showHeld(changed);
+    return emitHeld(changed);
   }
 
   /** The held key is deleted; skips any following rows that are known to be deleted too. */

@@ -74,7 +74,7 @@ final class DescendingRows extends NewestRows {
     }
     if (readsThrough) {
       skipVersions();
-      return showLocked(record);
+      return emitLocked(record);
     }
     return isOnHeldKey() && readVersions();
   }
@@ -90,7 +90,7 @@ final class DescendingRows extends NewestRows {
           return false;
         }
         deadRun.end();
-        return show(changeTs, changeLength);
+        return emit(changeTs, changeLength);
       }
       long timestamp = cursorTimestamp();
       if (Long.compareUnsigned(timestamp, spec.readTs()) > 0) {
@@ -98,7 +98,7 @@ final class DescendingRows extends NewestRows {
         deadRun.end();
         skipVersions();
         refuseNewer(timestamp);
-        return show(changeTs, changeLength);
+        return emit(changeTs, changeLength);
       }
       long record = writes.valueAddress();
       int length = writes.valueLength();
@@ -114,15 +114,15 @@ final class DescendingRows extends NewestRows {
     return seekVersion();
   }
 
-  private boolean show(long changeTs, int changeLength) {
+  private boolean emit(long changeTs, int changeLength) {
     if (changeTs == 0) {
       return false;
     }
     if (plain.read(heldRecord.address(), changeLength)) {
-      return showPlain(heldKey.address(), heldKeyLength(), changeTs);
+      return emitPlain(heldKey.address(), heldKeyLength(), changeTs);
     }
     parse(OffHeap.toArray(heldRecord.address(), changeLength));
-    return showHeld(changeTs);
+    return emitHeld(changeTs);
   }
 
   /** Seeks to the visible version, for a key with many versions. */
@@ -149,7 +149,7 @@ final class DescendingRows extends NewestRows {
       return false;
     }
     deadRun.end();
-    return showHeld(changeTs);
+    return emitHeld(changeTs);
   }
 
   private void seekTo(byte[] key, long timestamp) {

@@ -250,7 +250,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /** Makes the Put in {@link #plain} the current row. Always returns true. */
-  final boolean showPlain(long key, int length, long timestamp) {
+  final boolean emitPlain(long key, int length, long timestamp) {
     keyAddress = key;
     keyLength = length;
     commitTs = timestamp;
@@ -260,7 +260,7 @@ public abstract sealed class NewestRows implements AutoCloseable
       valueAddress = plain.valueAddress();
       valueLength = plain.valueLength();
     } else {
-      showLong(plain.startTs());
+      emitLong(plain.startTs());
     }
     writeStatistics.countProcessed(length + (plain.isShort() ? valueLength : 0));
     return true;
@@ -318,7 +318,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /** Makes the held record the current row, if it is a visible Put. */
-  final boolean showHeld(long timestamp) {
+  final boolean emitHeld(long timestamp) {
     if (timestamp == 0 || parsed.type() != WriteType.PUT || !parsed.isUsableAt(spec.readTs())) {
       return false;
     }
@@ -331,13 +331,13 @@ public abstract sealed class NewestRows implements AutoCloseable
       valueAddress = heldRecord.address() + parsed.shortValueOffset();
       valueLength = parsed.shortValueLength();
     } else {
-      showLong(parsed.startTs());
+      emitLong(parsed.startTs());
     }
     writeStatistics.countProcessed(keyLength + (parsed.hasShortValue() ? valueLength : 0));
     return true;
   }
 
-  private void showLong(long startTs) {
+  private void emitLong(long startTs) {
     longValues.find(keyAddress, keyLength, startTs);
     valueAddress = longValues.address();
     valueLength = longValues.length();
@@ -353,7 +353,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /** Makes the value in the held key's lock the current row; false for a deletion. */
-  final boolean showLocked(byte[] record) {
+  final boolean emitLocked(byte[] record) {
     if (!(LockCodec.decode(record) instanceof Lock lock) || lock.type() != LockType.PUT) {
       return false;
     }
@@ -367,7 +367,7 @@ public abstract sealed class NewestRows implements AutoCloseable
       valueAddress = lockValue.set(value);
       valueLength = value.length;
     } else {
-      showLong(lock.startTs());
+      emitLong(lock.startTs());
     }
     locks.countProcessed();
     return true;

@@ -48,11 +48,11 @@ public final class RowBlocks implements BlockScanner {
   public void begin(byte[] start, byte[] end) {
     closeRange();
     byte[] upper = KeyCodec.encodeBound(end);
-    ScanRange asked = new ScanRange(KeyCodec.encode(start), upper, keyOnly);
+    ScanRange scanRange = new ScanRange(KeyCodec.encode(start), upper, keyOnly);
     range =
         backward
-            ? NewestRows.descending(reader, spec, asked, statistics)
-            : NewestRows.ascending(reader, spec, asked, statistics);
+            ? NewestRows.descending(reader, spec, scanRange, statistics)
+            : NewestRows.ascending(reader, spec, scanRange, statistics);
   }
 
   @Override

@@ -184,7 +184,7 @@ final class CommandRun<R extends Message> {
     try {
       snapshot = taken.join();
     } catch (CompletionException e) {
-      metrics.unread();
+      metrics.snapshotFailed();
       fail(Async.unwrap(e));
       return;
     }

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class EngineFlowControl implements FlowControl {
   private static final long NO_LIMIT = Long.MAX_VALUE;
-  private static final long LEAST_BYTES_PER_SECOND = 1 << 20;
+  private static final long MIN_BYTES_PER_SECOND = 1 << 20;
   private static final double FIRST_CUT = 0.8;
   private static final double CUT = 0.9;
   private static final double GROWTH = 1.25;
@@ -191,11 +191,11 @@ public final class EngineFlowControl implements FlowControl {
     limitGauge.set(limit == NO_LIMIT ? 0 : limit);
     ratioGauge.set(refusedShare);
     for (Cf cf : Cf.data()) {
-      show(engine, cf.wireName());
+      updateGauges(engine, cf.wireName());
     }
   }
 
-  private void show(EngineStatistics engine, String cf) {
+  private void updateGauges(EngineStatistics engine, String cf) {
     long level0 = engine.properties().getOrDefault("rocksdb.num-files-at-level0/" + cf, 0L);
     level0Gauge.labels(cf).set(level0);
     Gauge.Child average = level0AverageGauge.labels(cf);
@@ -212,14 +212,14 @@ public final class EngineFlowControl implements FlowControl {
   }
 
   private void adaptLimit(Settings current, int level0, long flow, long now) {
-    boolean pressed = current.enabled() && level0 > current.level0Files();
-    if (pressed && limit == NO_LIMIT) {
-      limit = Math.max(LEAST_BYTES_PER_SECOND, (long) (flow * FIRST_CUT));
+    boolean underPressure = current.enabled() && level0 > current.level0Files();
+    if (underPressure && limit == NO_LIMIT) {
+      limit = Math.max(MIN_BYTES_PER_SECOND, (long) (flow * FIRST_CUT));
       tokens = limit;
       filledNanos = now;
-    } else if (pressed && level0 >= lastLevel0) {
-      limit = Math.max(LEAST_BYTES_PER_SECOND, (long) (limit * CUT));
-    } else if (!pressed && limit != NO_LIMIT) {
+    } else if (underPressure && level0 >= lastLevel0) {
+      limit = Math.max(MIN_BYTES_PER_SECOND, (long) (limit * CUT));
+    } else if (!underPressure && limit != NO_LIMIT) {
       limit = flow < limit / 2 ? NO_LIMIT : (long) (limit * GROWTH);
     }
     lastLevel0 = level0;

@@ -114,7 +114,7 @@ public final class SchedulerMetrics {
     private final CompatCounter.Child snapshots;
     private final CompatCounter.Child writes;
     private final CompatCounter.Child done;
-    private final CompatCounter.Child unread;
+    private final CompatCounter.Child snapshotFailed;
     private final CompatCounter.Child refused;
     private final Histogram.Child duration;
     private final Histogram.Child latchWait;
@@ -131,7 +131,7 @@ public final class SchedulerMetrics {
       snapshots = stages.labels(tag, "snapshot");
       writes = stages.labels(tag, "write");
       done = stages.labels(tag, "done");
-      unread = stages.labels(tag, "snapshot_err");
+      snapshotFailed = stages.labels(tag, "snapshot_err");
       refused = stages.labels(tag, "prepare_write_err");
       duration = durations.labels(tag);
       latchWait = latchWaits.labels(tag);
@@ -157,8 +157,8 @@ public final class SchedulerMetrics {
     }
 
     /** Counts a failure to get a snapshot. */
-    void unread() {
-      unread.increment();
+    void snapshotFailed() {
+      snapshotFailed.increment();
     }
 
     /** Counts a command that failed during processing. */

@@ -64,7 +64,7 @@ public final class FurtherRegions {
   }
 
   private @Nullable RegionSnapshot snapshot(Context context, ReadSpec spec, Context region) {
-    Context asked =
+    Context regionContext =
         context.toBuilder()
             .setRegionId(region.getRegionId())
             .setRegionEpoch(region.getRegionEpoch())
@@ -72,7 +72,7 @@ public final class FurtherRegions {
             .clearTerm()
             .build();
     CompletableFuture<RegionSnapshot> taken =
-        raftKv.snapshot(RegionContext.of(asked), ReadGuard.LEADER).toCompletableFuture();
+        raftKv.snapshot(RegionContext.of(regionContext), ReadGuard.LEADER).toCompletableFuture();
     if (!taken.isDone()) {
       Async.thenAccept(taken, RegionSnapshot::close);
       return null;

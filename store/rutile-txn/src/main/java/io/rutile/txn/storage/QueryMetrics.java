@@ -124,7 +124,7 @@ final class QueryMetrics {
     private final Histogram.Child wait;
     private final Histogram.Child handle;
     private final Histogram.Child processed;
-    private final Gauge.Child underWay;
+    private final Gauge.Child inFlight;
     private final CfCounters lock;
     private final CfCounters write;
     private final CfCounters data;
@@ -137,15 +137,15 @@ final class QueryMetrics {
       wait = waits.labels(tag, "all");
       handle = handling.labels(tag);
       processed = keys.labels(tag, "processed_keys");
-      underWay = pending.labels(tag, "normal");
+      inFlight = pending.labels(tag, "normal");
     }
 
     void arrived() {
-      underWay.add(1);
+      inFlight.add(1);
     }
 
     void answered(long nanos) {
-      underWay.add(-1);
+      inFlight.add(-1);
       duration.observeNanos(nanos);
     }
 

@@ -262,22 +262,23 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<ScanLockResponse> scanLock(ScanLockRequest request) {
     ScanLock command = new ScanLock(request);
-    return afterAnswered(
+    return afterAcknowledgedWrites(
         command.context(),
         () -> run(command, parts.checks().version(command.tag(), command.context())));
   }
 
   /** Delays a command that reads locks without latches until it can see all acknowledged locks. */
-  private <R> CompletionStage<R> afterAnswered(Context context, Supplier<CompletionStage<R>> run) {
-    CompletableFuture<Void> settled =
+  private <R> CompletionStage<R> afterAcknowledgedWrites(
+      Context context, Supplier<CompletionStage<R>> run) {
+    CompletableFuture<Void> applied =
         parts.scheduler().answeredWrites(context.getRegionId()).toCompletableFuture();
-    return settled.isDone() ? run.get() : settled.thenCompose(done -> run.get());
+    return applied.isDone() ? run.get() : applied.thenCompose(done -> run.get());
   }
 
   @Override
   public CompletionStage<ResolveLockResponse> resolveLock(ResolveLockRequest request) {
     return request.getKeysCount() == 0
-        ? afterAnswered(request.getContext(), () -> run(new ResolveLockScan(request)))
+        ? afterAcknowledgedWrites(request.getContext(), () -> run(new ResolveLockScan(request)))
         : run(new ResolveLockLite(request));
   }
 
@@ -297,7 +298,7 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<MvccGetByKeyResponse> mvccGetByKey(MvccGetByKeyRequest request) {
     MvccGetByKey command = new MvccGetByKey(request);
-    return afterAnswered(
+    return afterAcknowledgedWrites(
         command.context(),
         () -> run(command, parts.checks().version(command.tag(), command.context())));
   }
@@ -314,7 +315,7 @@ final class TxnKvFacade implements TxnKv {
       BroadcastTxnStatusRequest request) {
     for (TxnStatus status : request.getTxnStatusList()) {
       parts.statuses().committed(status.getStartTs(), status.getCommitTs());
-      parts.pipelined().tell(status);
+      parts.pipelined().update(status);
     }
     return CompletableFuture.completedFuture(BroadcastTxnStatusResponse.getDefaultInstance());
   }
@@ -325,7 +326,7 @@ final class TxnKvFacade implements TxnKv {
     PessimisticWaits waits = new PessimisticWaits(command, parts.locks(), parts.clock());
     return run(
             command, refusal(command, request.getStartVersion(), request.getMutationsList()), waits)
-        .thenApply(waits::tell);
+        .thenApply(waits::withWaitTime);
   }
 
   /** Below the safe point, the records that would show a conflict or a rollback may be gone. */
@@ -346,7 +347,8 @@ final class TxnKvFacade implements TxnKv {
     parts.locks().cancel(request);
     CompletionStage<PessimisticRollbackResponse> done =
         request.getKeysCount() == 0
-            ? afterAnswered(request.getContext(), () -> run(PessimisticRollback.of(request)))
+            ? afterAcknowledgedWrites(
+                request.getContext(), () -> run(PessimisticRollback.of(request)))
             : run(PessimisticRollback.of(request));
     return done.whenComplete((_, _) -> parts.locks().cancel(request));
   }

@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
  * has accepted.
  */
 public final class TxnStorage implements AutoCloseable {
-  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long ENGINE_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final StorageOptions options;
   private final TaskPool readPool;
@@ -99,7 +99,7 @@ public final class TxnStorage implements AutoCloseable {
   private volatile @Nullable TtlChecker ttl;
   private volatile boolean closed;
   private volatile Timers.Timeout nextSync = () -> false;
-  private volatile Timers.Timeout nextLook = () -> false;
+  private volatile Timers.Timeout nextEnginePoll = () -> false;
 
   private TxnStorage(StorageOptions options) {
     this.options = options;
@@ -214,7 +214,7 @@ public final class TxnStorage implements AutoCloseable {
   /** Starts the layer's threads and the periodic refresh of the max_ts limit. */
   public static TxnStorage start(StorageOptions options) {
     TxnStorage storage = new TxnStorage(options);
-    storage.concurrency.onDoubtfulTimestamp(storage::lookAtOracle);
+    storage.concurrency.onDoubtfulTimestamp(storage::sampleTso);
     storage.syncMaxTsLimit();
     return storage;
   }
@@ -251,7 +251,7 @@ public final class TxnStorage implements AutoCloseable {
    */
   private void syncMaxTsLimit() {
     Async.whenComplete(
-        lookAtOracle(),
+        sampleTso(),
         (done, failure) -> {
           if (!closed) {
             long interval = options.settings().maxTs().syncInterval().toNanos();
@@ -260,9 +260,9 @@ public final class TxnStorage implements AutoCloseable {
         });
   }
 
-  private CompletionStage<Void> lookAtOracle() {
-    LongConsumer look = concurrency.beginOracleLook();
-    return options.oracle().allocate(1).thenAccept(look::accept);
+  private CompletionStage<Void> sampleTso() {
+    LongConsumer onSample = concurrency.beginTsoSample();
+    return options.oracle().allocate(1).thenAccept(onSample::accept);
   }
 
   /**
@@ -443,31 +443,31 @@ public final class TxnStorage implements AutoCloseable {
    */
   public EngineFlowControl startFlowControl(EngineFlowControl.Settings settings) {
     flow.setSettings(settings);
-    lookAtEngineLater();
+    scheduleEnginePoll();
     return flow;
   }
 
-  private void lookAtEngineLater() {
+  private void scheduleEnginePoll() {
     if (!closed) {
-      nextLook =
+      nextEnginePoll =
           options
               .timers()
               .after(
-                  LOOK_NANOS,
+                  ENGINE_POLL_NANOS,
                   () -> {
-                    if (!readPool.offer(Priority.HIGH, this::lookAtEngine)) {
-                      lookAtEngineLater();
+                    if (!readPool.offer(Priority.HIGH, this::pollEngine)) {
+                      scheduleEnginePoll();
                     }
                   });
     }
   }
 
-  private void lookAtEngine() {
+  private void pollEngine() {
     try {
       flow.observe(options.engine().basicStatistics());
       options.engine().maintain();
     } finally {
-      lookAtEngineLater();
+      scheduleEnginePoll();
     }
   }
 
@@ -520,14 +520,14 @@ public final class TxnStorage implements AutoCloseable {
   public void close() {
     closed = true;
     nextSync.cancel();
-    nextLook.cancel();
+    nextEnginePoll.cancel();
     GcWorker collecting = gc;
     if (collecting != null) {
       collecting.close();
     }
-    TtlChecker checking = ttl;
-    if (checking != null) {
-      checking.close();
+    TtlChecker checker = ttl;
+    if (checker != null) {
+      checker.close();
     }
     schedulerPool.close();
     readPool.close();

@@ -46,10 +46,10 @@ class ConcurrencyManagerTest {
   @Test
   void timestampsBeyondTheOracleAreRefused() {
     long now = TimeStamp.compose(1_000_000, 0);
-    manager.beginOracleLook().accept(now);
+    manager.beginTsoSample().accept(now);
     manager.updateMaxTs(TimeStamp.compose(1_059_000, 0), false);
     expectRefusal(TimeStamp.compose(1_061_000, 0), false, "against PD's TSO");
-    manager.beginOracleLook().accept(now + 1);
+    manager.beginTsoSample().accept(now + 1);
     expectRefusal(TimeStamp.compose(1_061_000, 0), false, "invalid max_ts update");
     expectRefusal(TimeStamp.compose(1_061_500, 0), true, "invalid max_ts update");
     expectRefusal(TimeStamp.compose(1_060_500, 0), true, "against PD's TSO");
@@ -59,36 +59,36 @@ class ConcurrencyManagerTest {
   }
 
   @Test
-  void timestampsAfterAJumpOfTheOraclesClockPassOnceItWasAsked() {
-    manager.beginOracleLook().accept(TimeStamp.compose(1_000_000, 0));
-    AtomicInteger asked = new AtomicInteger();
-    manager.onDoubtfulTimestamp(asked::incrementAndGet);
+  void timestampsAfterATsoClockJumpPassOnceItIsSampled() {
+    manager.beginTsoSample().accept(TimeStamp.compose(1_000_000, 0));
+    AtomicInteger samples = new AtomicInteger();
+    manager.onDoubtfulTimestamp(samples::incrementAndGet);
     long ahead = TimeStamp.compose(9_000_000, 0);
     expectRefusal(ahead, false, "against PD's TSO");
-    assertThat(asked).hasValue(1);
-    manager.beginOracleLook().accept(ahead + 1);
+    assertThat(samples).hasValue(1);
+    manager.beginTsoSample().accept(ahead + 1);
     manager.updateMaxTs(ahead, false);
     assertThat(manager.maxTs()).isEqualTo(ahead);
   }
 
   @Test
-  void timestampsGivenWhileTheOraclesAnswerIsUnderWayAreGood() {
-    LongConsumer look = manager.beginOracleLook();
+  void timestampsIssuedWhileASampleIsInFlightAreAccepted() {
+    LongConsumer onSample = manager.beginTsoSample();
     clock.advanceNanos(TimeUnit.SECONDS.toNanos(10));
-    look.accept(TimeStamp.compose(1_000_000, 0));
+    onSample.accept(TimeStamp.compose(1_000_000, 0));
     manager.updateMaxTs(TimeStamp.compose(1_010_000, 0), true);
     assertThat(manager.maxTs()).isEqualTo(TimeStamp.compose(1_010_000, 0));
   }
 
   @Test
-  void anAnswerDisprovesNothingThatWasDoubtedAfterItWasAskedFor() {
-    manager.beginOracleLook().accept(TimeStamp.compose(1_000_000, 0));
-    LongConsumer look = manager.beginOracleLook();
+  void aSampleCannotInvalidateATimestampSeenAfterItWasRequested() {
+    manager.beginTsoSample().accept(TimeStamp.compose(1_000_000, 0));
+    LongConsumer onSample = manager.beginTsoSample();
     long ahead = TimeStamp.compose(9_000_000, 0);
     expectRefusal(ahead, true, "against PD's TSO");
-    look.accept(TimeStamp.compose(1_000_001, 0));
+    onSample.accept(TimeStamp.compose(1_000_001, 0));
     expectRefusal(ahead, true, "against PD's TSO");
-    manager.beginOracleLook().accept(TimeStamp.compose(1_000_002, 0));
+    manager.beginTsoSample().accept(TimeStamp.compose(1_000_002, 0));
     expectRefusal(ahead, true, "invalid max_ts update");
   }
 

@@ -56,7 +56,7 @@ class DeadlockDetectorTest {
   }
 
   @Test
-  void waitsGrowOldUnlessReportedAgain() {
+  void waitsExpireUnlessReportedAgain() {
     DeadlockDetector detector = leader();
     detector.detect(wait(1, 2, 12));
     detector.detect(wait(3, 4, 34));
@@ -70,7 +70,7 @@ class DeadlockDetectorTest {
   }
 
   @Test
-  void aLongerTimeToLiveHoldsForWaitsOfBefore() {
+  void aLongerTtlAppliesToExistingWaits() {
     DeadlockDetector detector = leader();
     detector.detect(wait(1, 2, 12));
     detector.setTtl(Duration.ofSeconds(10));
@@ -80,7 +80,7 @@ class DeadlockDetectorTest {
   }
 
   @Test
-  void aWaitForSeveralKeysLastsUntilTheLastIsTakenBack() {
+  void aWaitForSeveralKeysLastsUntilTheLastIsCleanedUp() {
     DeadlockDetector detector = leader();
     detector.detect(wait(1, 2, 5));
     detector.detect(wait(1, 2, 6));
@@ -128,18 +128,18 @@ class DeadlockDetectorTest {
             }
           };
         };
-    List<DeadlockResponse> told = new ArrayList<>();
+    List<DeadlockResponse> deadlocks = new ArrayList<>();
     DeadlockDetector follower =
         new DeadlockDetector(transport, clock, Duration.ofSeconds(1), new MetricRegistry());
-    follower.onDeadlock(told::add);
+    follower.onDeadlock(deadlocks::add);
     follower.detect(wait(1, 2, 12));
     follower.detect(wait(2, 1, 21));
     assertThat(streams).hasSize(1);
-    assertThat(told).hasSize(1);
-    assertThat(told.getFirst().getEntry()).isEqualTo(wait(2, 1, 21));
+    assertThat(deadlocks).hasSize(1);
+    assertThat(deadlocks.getFirst().getEntry()).isEqualTo(wait(2, 1, 21));
     streams.getFirst().onClosed();
     follower.detect(wait(2, 1, 21));
     assertThat(streams).hasSize(2);
-    assertThat(told).hasSize(2);
+    assertThat(deadlocks).hasSize(2);
   }
 }

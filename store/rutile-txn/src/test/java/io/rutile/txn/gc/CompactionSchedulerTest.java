@@ -32,7 +32,7 @@ class CompactionSchedulerTest {
   private final QueuePool pool = new QueuePool();
 
   private CompactionScheduler scheduler(
-      LocalRegions.Turn turn, long fileBytes, Consumer<byte[]> onCompaction) {
+      LocalRegions.TimeSlot slot, long fileBytes, Consumer<byte[]> onCompaction) {
     KvEngine engine =
         new ForwardingEngine(new MemoryKvEngine()) {
           @Override
@@ -46,7 +46,7 @@ class CompactionSchedulerTest {
           }
         };
     LocalRegions regions =
-        () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 1, turn));
+        () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 1, slot));
     return new CompactionScheduler(
         new CompactionScheduler.Parts(
             engine, regions, GcFixture.threadsOn(pool), timers, timers, new MetricRegistry()));
@@ -62,7 +62,7 @@ class CompactionSchedulerTest {
 
   @Test
   void theMostProfitableRunsFirstAndWastefulOnesOnlyWhenOverdue() {
-    CompactionScheduler scheduler = scheduler(LocalRegions.Turn.ALWAYS, FILE_BYTES, _ -> {});
+    CompactionScheduler scheduler = scheduler(LocalRegions.TimeSlot.ALWAYS, FILE_BYTES, _ -> {});
 
     pool.resume(
         Priority.LOW,
@@ -81,7 +81,7 @@ class CompactionSchedulerTest {
   void aSmallCompactionIsNeitherDeclinedNorDelayed() {
     for (int index = 0; index < REPLICAS; index++) {
       submit(
-          scheduler(new LocalRegions.Turn(index, REPLICAS), 1 << 20, _ -> {}),
+          scheduler(new LocalRegions.TimeSlot(index, REPLICAS), 1 << 20, _ -> {}),
           "small",
           0.01,
           false);
@@ -91,28 +91,28 @@ class CompactionSchedulerTest {
   }
 
   @Test
-  void replicasCompactInDifferentTurns() {
-    List<Long> turns = new ArrayList<>();
+  void replicasCompactInDifferentTimeSlots() {
+    List<Long> slots = new ArrayList<>();
     for (int index = 0; index < REPLICAS; index++) {
       CompactionScheduler scheduler =
           scheduler(
-              new LocalRegions.Turn(index, REPLICAS),
+              new LocalRegions.TimeSlot(index, REPLICAS),
               FILE_BYTES,
-              _ -> turns.add(timers.wallMillis() / CompactionScheduler.TURN_MILLIS));
+              _ -> slots.add(timers.wallMillis() / CompactionScheduler.SLOT_MILLIS));
       submit(scheduler, "region", 0.5, false);
     }
-    for (long millis = 0; millis <= REPLICAS * CompactionScheduler.TURN_MILLIS; millis += 1000) {
+    for (long millis = 0; millis <= REPLICAS * CompactionScheduler.SLOT_MILLIS; millis += 1000) {
       timers.advanceNanos(TimeUnit.SECONDS.toNanos(1));
     }
 
-    assertThat(turns).hasSize(REPLICAS).doesNotHaveDuplicates();
+    assertThat(slots).hasSize(REPLICAS).doesNotHaveDuplicates();
   }
 
   @Test
   void aFailureAbandonsOnlyItsOwnCompaction() {
     CompactionScheduler scheduler =
         scheduler(
-            LocalRegions.Turn.ALWAYS,
+            LocalRegions.TimeSlot.ALWAYS,
             FILE_BYTES,
             start -> {
               if (Arrays.equals(start, GcFixture.row("failing"))) {

@@ -72,7 +72,7 @@ class GcWorkerTest {
   }
 
   @Test
-  void keepsToTheWriteLimitAndTakesANewOneWhileItRuns() {
+  void respectsTheWriteLimitAndAppliesANewOneOnline() {
     history.addKeys(new Random(2), 100);
     safePoint = VersionHistory.END_TS;
     GcWorker worker = start(settings(1, 100));
@@ -88,7 +88,7 @@ class GcWorkerTest {
   }
 
   @Test
-  void triesARegionAgainThatCouldNotBeReached() {
+  void retriesAnUnreachableRegion() {
     history.addKeys(new Random(3), 10);
     long before = records();
     safePoint = VersionHistory.END_TS;
@@ -103,7 +103,7 @@ class GcWorkerTest {
   }
 
   @Test
-  void aWriteOfAnOldTermIsNotTaken() {
+  void aWriteFromAnOldTermIsRejected() {
     history.addKeys(new Random(4), 10);
     long before = records();
     history.raftKv.holdProposals();
@@ -148,9 +148,9 @@ class GcWorkerTest {
 
   private GcWorker start(GcSettings settings) {
     GarbageSweep counting =
-        (snapshot, from, aim) -> {
-          sweptAt.add(aim.safePoint());
-          return VersionSweep.next(snapshot, from, snapshot.endKey(), aim);
+        (snapshot, from, params) -> {
+          sweptAt.add(params.safePoint());
+          return VersionSweep.next(snapshot, from, snapshot.endKey(), params);
         };
     QueuePool gcThread = new QueuePool();
     GcWorker worker =

@@ -250,7 +250,7 @@ class LocalCollectionTest {
     VersionSurvey survey = new VersionSurvey(at);
     byte[] from = Bytes.EMPTY;
     while (from != null) {
-      from = survey.look(memory, from, Bytes.EMPTY, 7);
+      from = survey.scan(memory, from, Bytes.EMPTY, 7);
     }
     return survey;
   }
@@ -316,7 +316,7 @@ class LocalCollectionTest {
   }
 
   @Test
-  void howMuchMayBeCollectedIsUnknownAtFirstAndAfterForeignData() {
+  void theCollectedPointIsUnknownAtStartupAndAfterForeignData() {
     List<CompletableFuture<SafePoints>> answers = new ArrayList<>();
     QueuePool gcThread = new QueuePool();
     GcWorker worker =

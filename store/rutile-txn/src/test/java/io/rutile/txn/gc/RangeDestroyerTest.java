@@ -17,7 +17,7 @@ class RangeDestroyerTest {
 
   /** An SST of the lock CF may hold the tombstone of a lock that is in another SST. */
   @Test
-  void locksLeaveWithTheWriteAndNeverByFiles() {
+  void locksAreDeletedByAWriteAndNeverByDroppingFiles() {
     MemoryKvEngine data = new MemoryKvEngine();
     byte[] start = KeyCodec.encode(new byte[] {'a'});
     byte[] end = KeyCodec.encode(new byte[] {'b'});

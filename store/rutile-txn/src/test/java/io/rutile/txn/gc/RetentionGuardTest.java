@@ -51,7 +51,7 @@ class RetentionGuardTest {
   }
 
   @Test
-  void afterARaftSnapshotOldReadsWaitForAnAnswerThatWasAskedForLater() {
+  void afterARaftSnapshotOldReadsWaitForANewSafePoint() {
     SafePoints held = SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION);
     learn(held);
     answer = new CompletableFuture<>();
@@ -68,7 +68,7 @@ class RetentionGuardTest {
   }
 
   @Test
-  void theSettingOutlivesARestart() {
+  void theSettingSurvivesARestart() {
     guard.save(RETENTION);
 
     guard = new RetentionGuard(engine, clock);

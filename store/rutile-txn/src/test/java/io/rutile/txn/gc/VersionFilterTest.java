@@ -57,7 +57,7 @@ class VersionFilterTest {
       waiting.add(() -> collector.report(rows, inForce));
     }
 
-    void workOff(Random random) {
+    void process(Random random) {
       while (!waiting.isEmpty()) {
         Runnable report = waiting.remove(random.nextInt(waiting.size()));
         report.run();
@@ -80,7 +80,7 @@ class VersionFilterTest {
   }
 
   @Seeds(60)
-  void readersAtOrAboveTheSafePointSeeWhatTheySawAndInTheEndNoGarbageStays(long seed) {
+  void compactionsRemoveAllGarbageAndPreserveReadsFromTheSafePoint(long seed) {
     Random random = new Random(seed);
     MemoryKvEngine memory = new MemoryKvEngine();
     CompactingEngine engine = new CompactingEngine(memory, filter);
@@ -102,15 +102,15 @@ class VersionFilterTest {
           if (random.nextInt(4) == 0) {
             reports.waiting.clear(); // a crash
           } else if (random.nextBoolean()) {
-            reports.workOff(random);
+            reports.process(random);
             assertThat(history.readFrom(safePoint)).as("reports").isEqualTo(before);
           }
         }
       }
       compactAll(engine);
-      reports.workOff(random);
+      reports.process(random);
       compactAll(engine);
-      reports.workOff(random);
+      reports.process(random);
       history.checkNoOrphans();
       assertThat(history.garbageAt(safePoint)).isZero();
     }
@@ -135,7 +135,7 @@ class VersionFilterTest {
    * that hides a version from the snapshot.
    */
   @Test
-  void aReportIsDecidedOnWhatIsThereWhenItIsWorkedOff() {
+  void aReportIsCheckedAgainstTheCurrentData() {
     MemoryKvEngine memory = new MemoryKvEngine();
     CompactingEngine engine = new CompactingEngine(memory, filter);
     GcMetrics counts = new GcMetrics(metrics);
@@ -149,7 +149,7 @@ class VersionFilterTest {
       compactAll(engine);
       assertThat(reports.waiting).hasSize(1);
       put(memory, row, 5, new Write(WriteType.PUT, 4, "old".getBytes(StandardCharsets.UTF_8)));
-      reports.workOff(new Random(1));
+      reports.process(new Random(1));
       assertThat(history.readAt(20)).isEmpty();
       assertThat(memory.get(Cf.WRITE, KeyCodec.appendTimestamp(row, 5))).isNull();
       assertThat(text()).contains("mvcc_deletion_handled{key_mode=\"txn\"} 1");
@@ -157,7 +157,7 @@ class VersionFilterTest {
   }
 
   @Test
-  void nothingGoesWithoutASafePointOrWhenSwitchedOff() {
+  void nothingIsDroppedWithoutASafePointOrWhenDisabled() {
     assertThat(filter.begin()).as("not bound to an engine").isNull();
     MemoryKvEngine memory = new MemoryKvEngine();
     GcMetrics counts = new GcMetrics(metrics);
@@ -174,7 +174,7 @@ class VersionFilterTest {
   }
 
   @Test
-  void keysOfOtherFormAndOlderStatesOfARecordStay() {
+  void rawKeysAndRepeatedEntriesOfARecordAreKept() {
     MemoryKvEngine memory = new MemoryKvEngine();
     GcMetrics counts = new GcMetrics(metrics);
     filter.bind(memory, remover(memory, counts), counts);
@@ -219,7 +219,7 @@ class VersionFilterTest {
       assertThat(before).isPositive();
       assertThat(history.garbageAt(200)).isLessThan(before);
       while (history.garbageAt(200) > 0) {
-        reports.workOff(random);
+        reports.process(random);
       }
       views.add(history.readFrom(200));
       assertThat(views).hasSize(1);

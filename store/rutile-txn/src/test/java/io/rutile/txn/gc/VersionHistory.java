@@ -130,7 +130,7 @@ final class VersionHistory implements AutoCloseable {
               snapshot,
               snapshot.startKey(),
               snapshot.endKey(),
-              new GarbageSweep.Aim(safePoint, 0, 10_000, 1 << 20, 100_000))
+              new GarbageSweep.Params(safePoint, 0, 10_000, 1 << 20, 100_000))
           .removed();
     }
   }

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /** Sweeps random histories: visible versions stay, all others go, and the forecast is exact. */
 class VersionSweepTest {
   @Seeds(40)
-  void readersAtOrAboveTheSafePointSeeWhatTheySawAndNoGarbageStays(long seed) {
+  void sweepsRemoveAllGarbageAndPreserveReadsFromTheSafePoint(long seed) {
     Random random = new Random(seed);
     try (VersionHistory history = new VersionHistory()) {
       history.addKeys(random, 8);
@@ -29,7 +29,7 @@ class VersionSweepTest {
   }
 
   @Seeds(40)
-  void nothingIsDueBeforeTheForecastAndSomethingIsThen(long seed) {
+  void garbageAppearsExactlyAtTheForecast(long seed) {
     Random random = new Random(seed);
     try (VersionHistory history = new VersionHistory()) {
       history.addKeys(random, 3);
@@ -66,7 +66,7 @@ class VersionSweepTest {
           snapshot,
           from == null ? snapshot.startKey() : from,
           snapshot.endKey(),
-          new GarbageSweep.Aim(safePoint, 0, maxKeys, maxBytes, 1000));
+          new GarbageSweep.Params(safePoint, 0, maxKeys, maxBytes, 1000));
     }
   }
 }

@@ -135,8 +135,8 @@ public final class CommandExecutor implements ScriptExecutor {
   }
 
   @Override
-  public boolean control(String verb) {
-    switch (verb) {
+  public boolean control(String command) {
+    switch (command) {
       case "hold" -> holding = true;
       case "apply" -> {
         holding = false;

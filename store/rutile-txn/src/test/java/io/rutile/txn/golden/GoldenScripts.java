@@ -68,7 +68,7 @@ public final class GoldenScripts {
       return "ok";
     }
     ScriptLine parsed = new ScriptLine(line);
-    var request = ScriptVerbs.request(parsed);
+    var request = ScriptRequests.request(parsed);
     parsed.checkUsed();
     return ResponseText.of(executor.execute(request));
   }

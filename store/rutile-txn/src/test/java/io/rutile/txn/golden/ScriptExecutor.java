@@ -7,7 +7,7 @@ public interface ScriptExecutor extends AutoCloseable {
   Message execute(Message request);
 
   /** Runs a control command, such as holding writes; returns false if it is not supported. */
-  boolean control(String verb);
+  boolean control(String command);
 
   @Override
   void close();

@@ -18,14 +18,14 @@ import java.util.Set;
  * physical time 100 ms, {@code p100+3}, or {@code max}.
  */
 final class ScriptLine {
-  private final String verb;
+  private final String command;
   private final Map<String, String> options = new LinkedHashMap<>();
   private final List<String> items = new ArrayList<>();
   private final Set<String> used = new HashSet<>();
 
   ScriptLine(String line) {
     String[] parts = line.trim().split("\\s+");
-    verb = parts[0];
+    command = parts[0];
     for (int i = 1; i < parts.length; i++) {
       String part = parts[i];
       int equals = part.indexOf('=');
@@ -39,8 +39,8 @@ final class ScriptLine {
     }
   }
 
-  String verb() {
-    return verb;
+  String command() {
+    return command;
   }
 
   List<String> items() {
@@ -104,7 +104,7 @@ final class ScriptLine {
   void checkUsed() {
     for (String option : options.keySet()) {
       if (!used.contains(option)) {
-        throw new IllegalArgumentException(verb + " has no option " + option);
+        throw new IllegalArgumentException(command + " has no option " + option);
       }
     }
   }

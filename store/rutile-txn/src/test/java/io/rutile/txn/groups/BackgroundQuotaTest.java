@@ -50,18 +50,18 @@ class BackgroundQuotaTest {
 
   /** Returns the most steps that were admitted at once. */
   private int runSeconds(int seconds) {
-    int most = 0;
+    int max = 0;
     ran.clear();
     long end = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(seconds);
     while (clock.monotonicNanos() < end) {
-      most = Math.max(most, admitted.size());
+      max = Math.max(max, admitted.size());
       if (admitted.isEmpty()) {
         clock.advanceNanos(MILLI);
       } else {
         admitted.remove().run();
       }
     }
-    return most;
+    return max;
   }
 
   @Test
@@ -102,12 +102,12 @@ class BackgroundQuotaTest {
   }
 
   @Test
-  void oneVeryLongStepHoldsTheOthersUpForSecondsOnly() {
+  void oneVeryLongStepDelaysOthersOnlyForSeconds() {
     quota.pace(0.1);
-    CompletableFuture<Void> turn = quota.afterWorking(TimeUnit.HOURS.toNanos(1));
+    CompletableFuture<Void> ready = quota.afterWorking(TimeUnit.HOURS.toNanos(1));
     runSeconds(4);
-    assertThat(turn).isNotDone();
+    assertThat(ready).isNotDone();
     runSeconds(2);
-    assertThat(turn).isDone();
+    assertThat(ready).isDone();
   }
 }

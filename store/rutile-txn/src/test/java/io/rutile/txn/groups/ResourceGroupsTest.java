@@ -116,7 +116,7 @@ class ResourceGroupsTest {
   }
 
   @Test
-  void backgroundWorkLeavesRoomForTheRest() {
+  void theBackgroundLimitFollowsCpuUsage() {
     groups.update(ALL);
     assertThat(groups.limit()).isCloseTo(CORES * 0.7, offset(1e-9));
     groups.adjust(0.65);
@@ -133,7 +133,7 @@ class ResourceGroupsTest {
 
   /** A throttled background write holds no latch, so other writes never wait for it. */
   @Test
-  void whoTookTooMuchTimeWaitsAndHoldsNobodyUp() {
+  void throttledBackgroundRequestsDoNotBlockOthers() {
     Context background = context("default", 0, CommandPri.Normal, "internal_br");
     try (TestStorage store = new TestStorage(APIVersion.V1)) {
       ResourceGroups known = store.storage().resourceGroups();

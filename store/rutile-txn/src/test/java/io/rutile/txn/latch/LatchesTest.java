@@ -49,7 +49,7 @@ class LatchesTest {
   }
 
   @Test
-  void waitersOfOneKeyGetItInTheOrderInWhichTheyAsked() {
+  void waitersGetAKeyInFifoOrder() {
     LatchHold first = hold("first", "k");
     LatchHold second = hold("second", "k");
     LatchHold third = hold("third", "k");
@@ -87,9 +87,9 @@ class LatchesTest {
   }
 
   @Test
-  void releasingWhatIsNotHeldIsRefused() {
-    LatchHold stranger = hold("unheld", "k");
-    assertThatThrownBy(() -> latches.release(stranger)).isInstanceOf(IllegalStateException.class);
+  void releasingAnUnheldLatchThrows() {
+    LatchHold unheld = hold("unheld", "k");
+    assertThatThrownBy(() -> latches.release(unheld)).isInstanceOf(IllegalStateException.class);
   }
 
   /**

@@ -95,10 +95,10 @@ class WaitReportsTest {
   }
 
   @Test
-  void reportsDoNotGrowWithTheChangesOfTheHolder() {
+  void reportsDoNotGrowWithHolderChanges() {
     queueUp();
     assertThat(reports).hasSize(WAITERS);
-    passOn();
+    changeHolders();
     assertThat(reports).hasSize(WAITERS);
     timers.advanceNanos(TimeUnit.MILLISECONDS.toNanos(200));
     assertThat(reports).hasSize(3 * WAITERS);
@@ -136,7 +136,7 @@ class WaitReportsTest {
   }
 
   /** Changes the lock holder every 10 ms while the waiters stay queued. */
-  private void passOn() {
+  private void changeHolders() {
     for (int i = 1; i <= CHANGES; i++) {
       timers.advanceNanos(TimeUnit.MILLISECONDS.toNanos(10));
       locks.onAcquired(List.of(new AcquiredLock(KEY, lock(FIRST_HOLDER + i))));

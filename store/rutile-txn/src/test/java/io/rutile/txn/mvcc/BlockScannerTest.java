@@ -106,7 +106,7 @@ class BlockScannerTest {
   }
 
   @Test
-  void singleRowsAreSoughtWhileTheyAreFarApartAndSteppedToWhenTheyAreClose() {
+  void getsSeekToDistantRowsAndStepToNearbyOnes() {
     List<String> all = IntStream.range(1000, 1700).mapToObj(String::valueOf).toList();
     all.forEach(this::put);
     List<String> far = IntStream.range(0, 50).mapToObj(i -> all.get(10 * i)).toList();
@@ -127,7 +127,7 @@ class BlockScannerTest {
   }
 
   @Test
-  void rowsComeInOrderAndInPieces() {
+  void fillsReturnRowsInOrderUpToTheLimit() {
     for (String key : List.of("a", "b", "c", "d", "e")) {
       put(key);
     }

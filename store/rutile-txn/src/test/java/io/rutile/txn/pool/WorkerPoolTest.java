@@ -58,7 +58,7 @@ class WorkerPoolTest {
   }
 
   @Test
-  void threadsComeAndGoWhileTasksRun() throws InterruptedException {
+  void resizingStartsAndStopsThreads() throws InterruptedException {
     List<Thread> started = new CopyOnWriteArrayList<>();
     ThreadFactory factory =
         task -> {
@@ -88,7 +88,7 @@ class WorkerPoolTest {
   }
 
   @Test
-  void metricsTellOfTheThreadsThatThereAre() {
+  void metricsReportTheCurrentThreadCount() {
     Map<String, Double> shown = new HashMap<>();
     try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 100, Clock.system())) {
       PoolMetrics metrics = new PoolMetrics(pool, pool, pool, List.of(pool));
@@ -128,7 +128,7 @@ class WorkerPoolTest {
   }
 
   @Test
-  void aTaskThatDoesNotEndDoesNotKeepThePoolFromClosing() {
+  void aStuckTaskDoesNotBlockClose() {
     CountDownLatch gate = new CountDownLatch(1);
     List<String> ran = new CopyOnWriteArrayList<>();
     WorkerPool pool =
@@ -159,7 +159,7 @@ class WorkerPoolTest {
 
   /** Workers poll the queues in different orders, so they can take each other's tasks. */
   @Test
-  void noWorkerEndsWhileTasksOfAllPrioritiesComeAndGo() {
+  void noWorkerDiesUnderTasksOfMixedPriorities() {
     List<Thread> workers = new CopyOnWriteArrayList<>();
     ThreadFactory factory =
         task -> {

@@ -19,21 +19,21 @@ class CausalFenceTest {
   }
 
   @Test
-  void aWriteLiesAboveThoseOfAnEarlierLeader() {
+  void timestampsExceedThoseOfAnEarlierLeader() {
     stamp(1, 1);
     long elsewhere = oracle.incrementAndGet();
     assertThat(stamp(3, 1)).isGreaterThan(elsewhere);
   }
 
   @Test
-  void aWriteLiesAboveThoseOfARegionThatWasMergedIn() {
+  void timestampsExceedThoseOfAMergedRegion() {
     stamp(1, 1);
     long elsewhere = oracle.incrementAndGet();
     assertThat(stamp(1, 2)).isGreaterThan(elsewhere);
   }
 
   @Test
-  void aWriteLiesAboveWhatWasResolved() {
+  void timestampsExceedTheResolvedTs() {
     stamp(1, 1);
     long now = oracle.incrementAndGet();
     assertThat(fence.resolve(now)).isEqualTo(now);
@@ -41,7 +41,7 @@ class CausalFenceTest {
   }
 
   @Test
-  void aWriteUnderWayHoldsTheResolvedTimestampUntilItEnds() {
+  void aWriteInFlightHoldsBackTheResolvedTs() {
     CompletableFuture<Void> write = new CompletableFuture<>();
     fence.track(() -> write);
     long stamped = stamp(1, 1);

@@ -59,7 +59,7 @@ class RawExpiryTest {
   }
 
   @Test
-  void eachKeyGoesSoonAfterItExpiresWithoutFurtherWrites() {
+  void keysAreRemovedSoonAfterExpiryWithoutFurtherWrites() {
     put("soon", 5);
     put("later", 1000);
     put("never", FOREVER);

@@ -35,7 +35,7 @@ class RawVersionSweepTest {
   private GarbageSweep sweep = new RawVersionSweep();
 
   @Seeds(40)
-  void theNewestVersionsStayWhatTheyWere(long seed) {
+  void theNewestVersionsAreUnchanged(long seed) {
     Random random = new Random(seed);
     try (MemoryKvEngine engine = new MemoryKvEngine()) {
       SingleEngineKv raftKv = new SingleEngineKv(engine);
@@ -123,7 +123,7 @@ class RawVersionSweepTest {
             sweep.next(
                 snapshot,
                 from == null ? snapshot.startKey() : from,
-                new GarbageSweep.Aim(safePoint, NOW_SECONDS, maxKeys, maxBytes, 1000));
+                new GarbageSweep.Params(safePoint, NOW_SECONDS, maxKeys, maxBytes, 1000));
       }
       write(raftKv, batch.modifies());
       removed += batch.removed();

@@ -21,7 +21,7 @@ class PairEncoderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 30, 300})
-  void pairsHaveTheBytesThatProtobufGivesThem(int count) {
+  void matchesProtobufsEncoding(int count) {
     SplittableRandom random = new SplittableRandom(count);
     ScanResponse.Builder expected = ScanResponse.newBuilder();
     for (int i = 0; i < count; i++) {
@@ -35,13 +35,13 @@ class PairEncoderTest {
     assertThat(encoded.decode()).isEqualTo(expected.build());
   }
 
-  private KvPair add(byte[] key, byte[] value, int way) {
+  private KvPair add(byte[] key, byte[] value, int overload) {
     KvPair.Builder pair = KvPair.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(value));
     try (OffHeapBuffer keys = new OffHeapBuffer();
         OffHeapBuffer values = new OffHeapBuffer()) {
       keys.set(key);
       values.set(value);
-      switch (way) {
+      switch (overload) {
         case 0 -> pairs.add(key, value);
         case 1 -> pairs.add(key, values.address(), value.length);
         case 2 -> pairs.add(keys.address(), key.length, values.address(), value.length);

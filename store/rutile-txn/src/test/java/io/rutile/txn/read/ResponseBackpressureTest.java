@@ -11,7 +11,7 @@ class ResponseBackpressureTest {
   private final MemoryQuota memory = new MemoryQuota(100);
 
   /** Bytes of responses that clients consume during each wait. */
-  private long taken;
+  private long consumed;
 
   private long nanos;
 
@@ -31,7 +31,7 @@ class ResponseBackpressureTest {
         @Override
         public boolean awaitMonotonic(long until) {
           nanos = until;
-          memory.release(taken);
+          memory.release(consumed);
           return true;
         }
       };
@@ -39,29 +39,30 @@ class ResponseBackpressureTest {
   private final ResponseBackpressure backpressure = new ResponseBackpressure(memory, clock);
 
   @Test
-  void waitsWhileClientsTakeTheirAnswers() {
+  void waitsWhileClientsConsumeResponses() {
     memory.charge(50);
     backpressure.await();
     assertThat(nanos).isZero();
 
-    taken = 1;
+    consumed = 1;
     memory.charge(40);
     backpressure.await();
     assertThat(memory.usedBytes()).isEqualTo(50);
   }
 
   @Test
-  void goesOnWhereClientsDoNotRead() {
+  void stopsWaitingIfClientsDoNotRead() {
     memory.charge(80);
     backpressure.await();
     long gaveUp = nanos;
     assertThat(gaveUp)
-        .isBetween(ResponseBackpressure.PATIENCE_NANOS, 2 * ResponseBackpressure.PATIENCE_NANOS);
+        .isBetween(
+            ResponseBackpressure.STALL_TIMEOUT_NANOS, 2 * ResponseBackpressure.STALL_TIMEOUT_NANOS);
     backpressure.await();
     assertThat(nanos).isEqualTo(gaveUp);
 
     nanos += TimeUnit.SECONDS.toNanos(1);
-    taken = 1;
+    consumed = 1;
     backpressure.await();
     assertThat(memory.usedBytes()).isEqualTo(50);
   }

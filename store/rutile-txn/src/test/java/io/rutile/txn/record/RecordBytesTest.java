@@ -84,13 +84,13 @@ class RecordBytesTest {
   }
 
   @Test
-  void lockInMemoryOnlyIsMarkedInMemoryOnly() {
+  void theOnePcFlagIsNotEncoded() {
     Lock lock = Lock.builder(LockType.PUT, utf8("k"), 10).useOnePc(true).build();
     assertThat(lock.encode()).isEqualTo(bytes("50 026b 0a 00"));
   }
 
   @Test
-  void decoderEndsAtWhatItDoesNotKnow() {
+  void decodingStopsAtAnUnknownTag() {
     Lock plain = Lock.builder(LockType.PUT, utf8("k"), 10).ttl(3).build();
     assertThat(LockCodec.decode(bytes("50 026b 0a 03 7a ffff"))).isEqualTo(plain);
     assertThat(WriteCodec.decode(bytes("44 0a 7a ffff")))
@@ -98,7 +98,7 @@ class RecordBytesTest {
   }
 
   @Test
-  void recordsOfBeforeTheTimeToLive() {
+  void legacyLocksWithoutATtl() {
     assertThat(LockCodec.decode(bytes("50 026b 0a")))
         .isEqualTo(Lock.builder(LockType.PUT, utf8("k"), 10).build());
   }
@@ -127,7 +127,7 @@ class RecordBytesTest {
   }
 
   @Test
-  void whatIsNoRecordIsCalledCorrupt() {
+  void invalidRecordsAreCorruption() {
     assertThatThrownBy(() -> LockCodec.decode(bytes("58 026b 0a")))
         .isInstanceOf(CorruptionException.class);
     assertThatThrownBy(() -> WriteCodec.decode(bytes("58 0a")))
@@ -137,7 +137,7 @@ class RecordBytesTest {
   }
 
   @Test
-  void recordsCutOffAnywhereAreRefusedOrShorter() {
+  void truncatedRecordsAreRejectedOrDecodeShorter() {
     cutEverywhere(bytes(LOCK_WITH_ALL), cut -> LockCodec.decode(cut).encode());
     cutEverywhere(bytes(WRITE_WITH_ALL), cut -> WriteCodec.decode(cut).encode());
   }

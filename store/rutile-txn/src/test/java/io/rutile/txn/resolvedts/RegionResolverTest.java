@@ -59,7 +59,7 @@ class RegionResolverTest {
   }
 
   @Test
-  void locksThatWillChangeNothingDoNotHoldItBack() {
+  void locksThatWriteNoDataDoNotHoldBackTheResolvedTs() {
     ready();
     apply(lock("a", LockType.PESSIMISTIC, 10));
     apply(lock("b", LockType.LOCK, 20));
@@ -84,7 +84,7 @@ class RegionResolverTest {
   }
 
   @Test
-  void aRegionWithSomethingElseInItsLockFamilyStaysUnresolved() {
+  void aRegionWithRawKeysInItsLockCfStaysUnresolved() {
     ready();
     apply(new Modify.Put(Cf.LOCK, key("raw"), new byte[] {1, 2, 3}));
     assertThat(resolver.resolve(NOW)).isZero();
@@ -93,7 +93,7 @@ class RegionResolverTest {
   }
 
   @Test
-  void aReadingThatWasGivenUpChangesNothing() {
+  void anAbandonedScanIsIgnored() {
     long first = resolver.begin();
     RegionSnapshot old = snapshot();
     resolver.reset();
@@ -107,7 +107,7 @@ class RegionResolverTest {
   }
 
   @Test
-  void aPipelinedTransactionHoldsItBackNoMoreThanItsClientTells() {
+  void aPipelinedTransactionResolvesUpToItsBroadcastStatus() {
     ready();
     apply(
         new Modify.Put(
@@ -115,14 +115,14 @@ class RegionResolverTest {
             key("a"),
             Lock.builder(LockType.PUT, "a".getBytes(), 10).generation(3).build().encode()));
     assertThat(resolver.resolve(NOW)).isEqualTo(10);
-    pipelined.tell(TxnStatus.newBuilder().setStartTs(10).setMinCommitTs(500).build());
+    pipelined.update(TxnStatus.newBuilder().setStartTs(10).setMinCommitTs(500).build());
     assertThat(resolver.resolve(NOW)).isEqualTo(499);
-    pipelined.tell(TxnStatus.newBuilder().setStartTs(10).setMinCommitTs(400).build());
+    pipelined.update(TxnStatus.newBuilder().setStartTs(10).setMinCommitTs(400).build());
     assertThat(resolver.resolve(NOW)).as("a stale status").isEqualTo(499);
     apply(lock("b", LockType.PUT, 300));
     assertThat(resolver.resolve(NOW)).isEqualTo(300);
     apply(new Modify.Delete(Cf.LOCK, key("b")));
-    pipelined.tell(TxnStatus.newBuilder().setStartTs(10).setCommitTs(600).build());
+    pipelined.update(TxnStatus.newBuilder().setStartTs(10).setCommitTs(600).build());
     assertThat(resolver.resolve(NOW)).as("its locks are not resolved yet").isEqualTo(599);
     apply(new Modify.Delete(Cf.LOCK, key("a")));
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
@@ -131,7 +131,7 @@ class RegionResolverTest {
 
   /** The oldest open lock is known after the scan, whatever is applied while it runs. */
   @Seeds(60)
-  void knowsTheOldestOpenLockWhereverTheSnapshotFalls(long seed) {
+  void findsTheOldestOpenLockWheneverTheSnapshotIsTaken(long seed) {
     Random random = new Random(seed);
     TreeMap<String, Long> open = new TreeMap<>();
     int begin = random.nextInt(30);
@@ -214,7 +214,7 @@ class RegionResolverTest {
     Random random = new Random(seed);
     quota.setLimitBytes(1000 + random.nextInt(8000));
     quota.charge(random.nextLong(quota.limitBytes() / 2));
-    pipelined.tell(TxnStatus.newBuilder().setStartTs(2).setMinCommitTs(8).build());
+    pipelined.update(TxnStatus.newBuilder().setStartTs(2).setMinCommitTs(8).build());
     TreeMap<String, Long> bounds = new TreeMap<>();
     RegionSnapshot scanned = null;
     long number = 0;

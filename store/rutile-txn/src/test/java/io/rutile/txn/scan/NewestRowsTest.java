@@ -58,7 +58,7 @@ class NewestRowsTest {
   private final TreeSet<byte[]> keys = new TreeSet<>(Bytes.ORDER);
 
   @Seeds(6)
-  void scansShowWhatGetsShow(long seed) {
+  void scansMatchGets(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     boolean onDisk = random.nextBoolean();
     try (KvEngine engine =
@@ -87,7 +87,7 @@ class NewestRowsTest {
 
   /** Uses enough rows for the engine to switch to reading its files directly. */
   @Seeds(2)
-  void longScansShowWhatGetsShow(long seed) {
+  void longScansMatchGets(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (KvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       for (int i = 0; i < 3000; i++) {

@@ -20,13 +20,13 @@ class EngineFlowControlTest {
       new EngineFlowControl(clock, new MetricRegistry(), SETTINGS);
 
   @Test
-  void takesEverythingWithoutPressure() {
+  void admitsEverythingWithoutPressure() {
     assertThat(second(100 * MIB, 20, 100)).isEqualTo(100 * MIB);
     assertThat(second(100 * MIB, 0, 0)).isEqualTo(100 * MIB);
   }
 
   @Test
-  void slowsWritesWhileLevelZeroGrowsAndLetsGoAfterwards() {
+  void throttlesWhileLevelZeroGrowsAndThenRecovers() {
     second(100 * MIB, 21, 0);
     long first = second(100 * MIB, 25, 0);
     assertThat(first).isLessThanOrEqualTo(161 * MIB).isGreaterThan(50 * MIB);
@@ -46,7 +46,7 @@ class EngineFlowControlTest {
   }
 
   @Test
-  void refusesAShareThatRisesWithTheDebtOfCompaction() {
+  void rejectsMoreWritesAsPendingCompactionBytesGrow() {
     second(MIB, 0, 150);
     assertThat(second(100 * MIB, 0, 175)).isEqualTo(50 * MIB);
     assertThat(second(100 * MIB, 0, 200)).isEqualTo(25 * MIB);
@@ -57,7 +57,7 @@ class EngineFlowControlTest {
   }
 
   @Test
-  void settingsThatLeaveNoRoomAreRefused() {
+  void equalSoftAndHardLimitsAreRejected() {
     assertThatThrownBy(() -> new Settings(true, 20, 100, 100))
         .isInstanceOf(IllegalArgumentException.class);
   }
@@ -67,13 +67,13 @@ class EngineFlowControlTest {
    * admitted.
    */
   private long second(long bytes, int level0Files, long pendingBytes) {
-    long taken = 0;
+    long admitted = 0;
     for (long i = 0; i < bytes / MIB; i++) {
       clock.advanceNanos(1_000_000_000L * MIB / bytes);
-      taken += flow.admits(MIB) ? MIB : 0;
+      admitted += flow.admits(MIB) ? MIB : 0;
     }
     flow.observe(new EngineStatistics(Map.of(), List.of(), 0, 0, pendingBytes, level0Files, false));
-    return taken;
+    return admitted;
   }
 
   private static org.assertj.core.data.Offset<Long> byMib(long mib) {

@@ -98,7 +98,7 @@ class CommandRefusalTest {
   }
 
   @Test
-  void aFlashbackKeepsOutCommandsThatWouldWriteNothing() {
+  void aFlashbackAlsoRejectsCommandsThatWriteNothing() {
     long start = store.tso();
     long commit = store.tso();
     prewrite(start);
@@ -212,7 +212,7 @@ class CommandRefusalTest {
   }
 
   @Test
-  void whoWaitsForLatchesInARegionThatIsNotHereIsToldSoAtOnce() {
+  void aCommandForAnUnknownRegionFailsWithoutWaitingForLatches() {
     store.raftKv().holdProposals();
     var first = txn().prewrite(prewriteOf(store.tso()).build());
     Context elsewhere = CONTEXT.toBuilder().setRegionId(99).build();
@@ -226,21 +226,21 @@ class CommandRefusalTest {
   }
 
   @Test
-  void anAlmostFullDiskTakesWhatKeepsATransactionAliveAndEndsIt() {
+  void anAlmostFullDiskAcceptsHeartbeatsAndCommits() {
     long start = store.tso();
     prewrite(start);
     store.raftKv().setAlmostFull(true);
     assertThat(prewrite(start).hasRegionError()).as("repeated, writes nothing").isFalse();
-    var prolonged = await(txn().txnHeartBeat(heartBeatOf(start, 9_000)));
-    assertThat(prolonged.hasRegionError()).isFalse();
-    assertThat(prolonged.getLockTtl()).isEqualTo(9_000);
+    var extended = await(txn().txnHeartBeat(heartBeatOf(start, 9_000)));
+    assertThat(extended.hasRegionError()).isFalse();
+    assertThat(extended.getLockTtl()).isEqualTo(9_000);
     assertThat(await(txn().commit(commitOf(start, store.tso()))).hasRegionError()).isFalse();
     assertThat(prewrite(store.tso()).getRegionError().hasDiskFull()).isTrue();
   }
 
   /** A command that throws must release its latches, or later commands on the key would hang. */
   @Test
-  void aCommandThatBreaksOffIsAnsweredAndTheNextOneGoesOn() {
+  void aCommandThatThrowsFailsAndReleasesItsLatches() {
     store.raftKv().breakNextSnapshot(new StackOverflowError("expected by the test"));
     assertThat(txn().prewrite(prewriteOf(store.tso()).build()))
         .failsWithin(Duration.ofSeconds(20))
@@ -250,7 +250,7 @@ class CommandRefusalTest {
   }
 
   @Test
-  void aReadThatBreaksOffIsAnswered() {
+  void aReadThatThrowsFailsItsRequest() {
     store.raftKv().breakNextSnapshot(new StackOverflowError("expected by the test"));
     GetRequest get =
         GetRequest.newBuilder().setContext(CONTEXT).setKey(KEY).setVersion(store.tso()).build();

@@ -78,14 +78,14 @@ class FurtherRegionsTest {
   }
 
   @Test
-  void onlyReadsOfLeadersGoBeyondTheirRegion() {
+  void onlyLeaderReadsMayOpenOtherRegions() {
     assertThat(opens("g", Context.newBuilder().setStaleRead(true).build())).isFalse();
     assertThat(opens("g", Context.newBuilder().setReplicaRead(true).build())).isFalse();
   }
 
   /** The lock is not in the snapshot yet, and the transaction may commit below the read. */
   @Test
-  void aLockInMemoryIsInTheWayOfAllThatIsReadLater() {
+  void aMemoryLockBlocksTheWholeRequestedRange() {
     store.raftKv().holdProposals();
     ByteString key = ByteString.copyFromUtf8("fine");
     var prewrite =
@@ -111,7 +111,7 @@ class FurtherRegionsTest {
   }
 
   @Test
-  void aFlashbackKeepsLaterReadsOut() {
+  void aFlashbackBlocksLaterReads() {
     RegionContext region = RegionContext.of(Context.getDefaultInstance());
     store.raftKv().setFlashback(region, store.tso());
     assertThat(refused("g")).containsExactly(START, END);

@@ -162,7 +162,7 @@ class InlineReadTest {
   }
 
   @Test
-  void lowPriorityReadsAndThoseThatAskForMuchQueue() {
+  void lowPriorityAndLargeReadsRunOnThePool() {
     onPool(() -> get(CONTEXT.toBuilder().setPriority(CommandPri.Low).build(), 0));
     onPool(() -> batchGet(keys(0, 1000)));
     onPool(() -> scan(1000));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests pessimistic lock waits: the wake-up order and the responses. */
 class PessimisticLockTest extends PessimisticLockFixture {
   @Test
-  void p2LockedKeysAreRefusedAtOnceOrAfterTheTimeAskedFor() {
+  void p2LockedKeysFailAtOnceOrAfterTheWaitTimeout() {
     lock(10, "k");
     assertThat(onlyError(send(lockOf(20, "k", NO_WAIT))).getLocked().getLockVersion())
         .isEqualTo(10);
@@ -41,7 +41,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void p3AWaiterIsToldOfTheCommitThatItWaitedFor() {
+  void p3AWaiterGetsAConflictWithTheHoldersCommitTs() {
     lock(10, "k");
     var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
     write(10, 30, "k", "v");
@@ -55,7 +55,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aWaiterIsToldOfARollbackWithoutCommit() {
+  void aWaiterGetsAConflictWithoutCommitTsAfterARollback() {
     lock(10, "k");
     var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
     rollback(10, "k");
@@ -169,7 +169,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void p9TwoTransactionsThatWaitForEachOther() {
+  void p9TwoTransactionsDeadlock() {
     lock(10, "a");
     lock(20, "b");
     var first = sendWaiting(lockOf(10, "b", SERVER_TIME));
@@ -189,7 +189,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void p9ThreeTransactionsThatWaitInACircle() {
+  void p9ThreeTransactionsDeadlock() {
     lock(10, "a");
     lock(20, "b");
     lock(30, "c");
@@ -203,7 +203,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void waitsThatEndedCloseNoCircle() {
+  void finishedWaitsCauseNoDeadlock() {
     lock(10, "a");
     lock(20, "b");
     var ended = sendWaiting(lockOf(10, "b", 5));
@@ -213,7 +213,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void firstLocksAreNotPartOfACircle() {
+  void firstLocksSkipDeadlockDetection() {
     lock(10, "a");
     lock(20, "b");
     sendWaiting(lockOf(10, "b", SERVER_TIME));
@@ -221,14 +221,14 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aNewOwnerOfTheKeyIsWaitedForInsteadAndItsCirclesAreFound() {
+  void waitersFollowANewHolderAndItsDeadlocksAreDetected() {
     lock(10, "k");
     lock(40, "x");
     var resumed =
         sendWaiting(
             lockOf(20, "k", SERVER_TIME)
                 .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
-    var circle = sendWaiting(lockOf(40, "k", SERVER_TIME));
+    var deadlocked = sendWaiting(lockOf(40, "k", SERVER_TIME));
     var other = sendWaiting(lockOf(20, "x", SERVER_TIME));
     rollback(10, "k");
     assertThat(await(resumed).getErrorsList()).isEmpty();
@@ -236,7 +236,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
       Thread.onSpinWait();
     }
     pass(100);
-    assertThat(onlyError(circle).getDeadlock().getLockTs()).isEqualTo(20);
+    assertThat(onlyError(deadlocked).getDeadlock().getLockTs()).isEqualTo(20);
     assertThat(other).isNotDone();
   }
 
@@ -260,7 +260,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void whoSharesAKeyAndRefreshesItsLockIsNotItsOnlyOwner() {
+  void refreshingASharedLockKeepsWaitsOnAllHolders() {
     assertThat(await(send(shared(10, 10))).getErrorsList()).isEmpty();
     assertThat(await(send(shared(11, 11))).getErrorsList()).isEmpty();
     assertThat(onlyError(send(lockOf(20, "k", SERVER_TIME))).hasLocked())
@@ -272,7 +272,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aResumedWaiterHasTheDeadlineThatItCameWith() {
+  void aResumedWaiterKeepsItsOriginalDeadline() {
     lock(10, "k");
     var late =
         sendWaiting(
@@ -287,7 +287,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void p13WaitsAreShown() {
+  void p13WaitsAreListed() {
     lock(10, "k");
     sendWaiting(
         lockOf(20, "k", SERVER_TIME)
@@ -304,7 +304,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void waitersOfARegionThatIsNoLongerLedAreSentElsewhere() {
+  void waitersGetNotLeaderWhenLeadershipIsLost() {
     lock(10, "k");
     var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
     store.storage().onRegionLost(SingleEngineKv.REGION_ID);

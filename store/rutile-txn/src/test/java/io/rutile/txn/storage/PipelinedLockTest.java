@@ -22,7 +22,7 @@ class PipelinedLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aLockIsAnsweredOnceProposedAndMadeGoodWhenItGotLost() {
+  void aLockIsAcknowledgedOnceProposedAndPrewriteRepairsItsLoss() {
     store.raftKv().holdProposals();
     lock(10, "k");
     assertThat(store.raftKv().heldProposals()).isEqualTo(1);
@@ -34,7 +34,7 @@ class PipelinedLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aLockThatWasAnsweredIsListedAndTakenBackThoughItIsNotAppliedYet() {
+  void anAcknowledgedLockIsListedAndRolledBackBeforeItIsApplied() {
     store.raftKv().holdProposals();
     lock(10, "k");
     ScanLockRequest list =
@@ -47,7 +47,7 @@ class PipelinedLockTest extends PessimisticLockFixture {
         .containsExactly(10L);
     store.raftKv().holdProposals();
     lock(11, "j");
-    var takenBack =
+    var rolledBack =
         store
             .storage()
             .txn()
@@ -58,12 +58,12 @@ class PipelinedLockTest extends PessimisticLockFixture {
                     .setForUpdateTs(11)
                     .build());
     store.raftKv().releaseProposals();
-    assertThat(await(takenBack).getErrorsList()).isEmpty();
+    assertThat(await(rolledBack).getErrorsList()).isEmpty();
     assertThat(await(store.storage().txn().scanLock(list)).getLocksCount()).isEqualTo(1);
   }
 
   @Test
-  void sharersAndThoseWhoWantNoPipeliningAreAnsweredOnceTheirLockIsApplied() {
+  void sharedAndUnpipelinedLocksAreAcknowledgedOnlyOnceApplied() {
     store.raftKv().holdProposals();
     var sharer = send(shared(10, 10));
     awaitProposals(1);
@@ -71,12 +71,12 @@ class PipelinedLockTest extends PessimisticLockFixture {
         .storage()
         .setLocks(
             new StorageOptions.Locks(ofSeconds(1), ofMillis(20), false, true, 1 << 20, 1 << 20));
-    var alone = send(lockOf(20, "j", NO_WAIT));
+    var exclusive = send(lockOf(20, "j", NO_WAIT));
     awaitProposals(2);
     assertThat(sharer).isNotDone();
-    assertThat(alone).isNotDone();
+    assertThat(exclusive).isNotDone();
     store.raftKv().releaseProposals();
     assertThat(await(sharer).getErrorsList()).isEmpty();
-    assertThat(await(alone).getErrorsList()).isEmpty();
+    assertThat(await(exclusive).getErrorsList()).isEmpty();
   }
 }

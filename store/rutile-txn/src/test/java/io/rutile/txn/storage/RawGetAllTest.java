@@ -62,7 +62,7 @@ class RawGetAllTest {
   }
 
   @Test
-  void getsThatArriveTogetherAreAnsweredEachAtItsPlace() throws InterruptedException {
+  void batchedGetsAreAnsweredByIndex() throws InterruptedException {
     put("a", "1");
     put("b", "2");
     Context unknown = CONTEXT.toBuilder().setRegionId(77).build();
@@ -94,7 +94,7 @@ class RawGetAllTest {
   }
 
   @Test
-  void rowAtHandIsAnsweredByTheCallingThreadUntilItIsWritten() {
+  void aCachedRowIsServedOnTheCallingThreadUntilItIsWritten() {
     put("a", "1");
     assertThat(get("a").getValue()).isEqualTo(bytes("1"));
     assertThat(getNow("a")).isEqualTo(RawGetResponse.newBuilder().setValue(bytes("1")).build());
@@ -109,7 +109,7 @@ class RawGetAllTest {
   }
 
   @Test
-  void rowAtHandExpires() {
+  void aCachedRowExpires() {
     store.close();
     store = new TestStorage(APIVersion.V1TTL);
     put("a", "1", 10);

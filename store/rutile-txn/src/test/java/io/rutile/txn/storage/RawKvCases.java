@@ -101,18 +101,18 @@ abstract class RawKvCases {
   }
 
   List<String> scan(RawScanRequest.Builder request) {
-    return shown(await(raw().scan(request.build())).getKvsList());
+    return asStrings(await(raw().scan(request.build())).getKvsList());
   }
 
-  List<String> shown(List<KvPair> pairs) {
-    List<String> shown = new ArrayList<>();
+  List<String> asStrings(List<KvPair> pairs) {
+    List<String> asStrings = new ArrayList<>();
     int skip = key("").size();
     for (KvPair pair : pairs) {
       assertThat(pair.hasError()).as(pair.getError().getAbort()).isFalse();
-      shown.add(
+      asStrings.add(
           pair.getKey().substring(skip).toStringUtf8() + "=" + pair.getValue().toStringUtf8());
     }
-    return shown;
+    return asStrings;
   }
 
   RawGetKeyTTLResponse ttl(String key) {

@@ -80,7 +80,7 @@ class RawKvTest extends RawKvCases {
             .setContext(context())
             .addAllKeys(List.of(key("c"), key("nope"), key("a"), key("b")))
             .build();
-    assertThat(shown(await(raw().batchGet(gets)).getPairsList()))
+    assertThat(asStrings(await(raw().batchGet(gets)).getPairsList()))
         .containsExactly("c=c1", "a=a1", "b=b1");
     await(
         raw()
@@ -90,12 +90,13 @@ class RawKvTest extends RawKvCases {
                     .addKeys(key("a"))
                     .addKeys(key("nope"))
                     .build()));
-    assertThat(shown(await(raw().batchGet(gets)).getPairsList())).containsExactly("c=c1", "b=b1");
+    assertThat(asStrings(await(raw().batchGet(gets)).getPairsList()))
+        .containsExactly("c=c1", "b=b1");
   }
 
   @ParameterizedTest
   @EnumSource(names = {"V1", "V1TTL", "V2"})
-  void r3PutsThatCameTogetherAreEachAnswered(APIVersion apiVersion) {
+  void r3BatchedPutsAreAnsweredIndividually(APIVersion apiVersion) {
     open(apiVersion);
     Context context = context();
     List<RawPut> puts = new ArrayList<>();
@@ -115,7 +116,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void r3PutOutsideTheRegionFailsAloneAmongThoseThatCameWithIt() {
+  void r3APutOutsideTheRegionDoesNotFailItsBatch() {
     store.close();
     store = new TestStorage(APIVersion.V1, key("b").toByteArray(), key("y").toByteArray());
     Context context = context();
@@ -131,7 +132,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void r3PutsThatBreakTogetherAreUndetermined() {
+  void r3PutsOfAFailedProposalAreUndetermined() {
     store.raftKv().failNextProposal(new IllegalStateException("broken"));
     List<RawPutResponse> answers =
         putAll(List.of(rawPut(context(), "a", "1"), rawPut(context(), "b", "2")));
@@ -193,7 +194,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void anEmptyEndIsNoRangeOfRawKeysWhereTheyShareTheSpaceWithOthers() {
+  void anEmptyEndKeyIsRejectedInApiV2() {
     open(APIVersion.V2);
     put("a", "a");
     RawDeleteRangeRequest request =
@@ -204,7 +205,7 @@ class RawKvTest extends RawKvCases {
 
   @ParameterizedTest
   @EnumSource(names = {"V1", "V2"})
-  void theLimitOfAKeyIsOneOfWhatTheClientSends(APIVersion apiVersion) {
+  void theKeySizeLimitAppliesToTheUnencodedKey(APIVersion apiVersion) {
     open(apiVersion);
     String longest = "k".repeat(8192 - key("").size());
     put(longest, "v");
@@ -213,7 +214,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void plainWritesAreRefusedWhileTooManyAreUnderWay() {
+  void normalPriorityWritesAreRejectedWhileTooManyAreInFlight() {
     store.storage().setWriteLimits(0, 0);
     RawPutRequest request =
         RawPutRequest.newBuilder().setContext(context()).setKey(key("k")).build();
@@ -250,7 +251,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void r9TtlNeedsAStoreThatHasIt() {
+  void r9TtlMustBeEnabled() {
     assertThat(put("k", "v", 5).getError()).contains("ttl is not enabled");
     assertThat(value("k")).isNull();
     assertThat(ttl("k").getError()).isNotEmpty();
@@ -305,7 +306,7 @@ class RawKvTest extends RawKvCases {
   }
 
   @Test
-  void r15Families() {
+  void r15ColumnFamilies() {
     RawPutRequest.Builder write =
         RawPutRequest.newBuilder().setContext(context()).setKey(key("k")).setValue(bytes("v"));
     await(raw().put(write.setCf("lock").build()));

@@ -63,7 +63,7 @@ class RawScanTest extends RawKvCases {
             .addRanges(KeyRange.newBuilder().setStartKey(key("a")))
             .addRanges(KeyRange.newBuilder().setStartKey(key("c")).setEndKey(key("z")))
             .setEachLimit(1);
-    assertThat(shown(await(raw().batchScan(request.build())).getKvsList()))
+    assertThat(asStrings(await(raw().batchScan(request.build())).getKvsList()))
         .containsExactly("a=a", "c=c");
     request.setReverse(true);
     List<KvPair> refused = await(raw().batchScan(request.build())).getKvsList();
@@ -83,12 +83,12 @@ class RawScanTest extends RawKvCases {
             .addRanges(everything)
             .addRanges(everything)
             .setEachLimit(9);
-    assertThat(shown(await(raw().batchScan(request.build())).getKvsList()))
+    assertThat(asStrings(await(raw().batchScan(request.build())).getKvsList()))
         .containsExactly("a=1", "b=2", "a=1", "b=2");
   }
 
   @Test
-  void r6BatchScanHearsOfItsRegionBeforeItsRanges() {
+  void r6BatchScanChecksTheRegionBeforeTheRanges() {
     RawBatchScanRequest request =
         RawBatchScanRequest.newBuilder()
             .setContext(context().toBuilder().setRegionId(SingleEngineKv.REGION_ID + 1))

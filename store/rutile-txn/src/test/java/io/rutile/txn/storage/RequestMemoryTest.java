@@ -65,7 +65,7 @@ class RequestMemoryTest {
 
   /** All memory must be released, whether requests succeeded or not. */
   @AfterEach
-  void everythingIsGivenBack() {
+  void allMemoryIsReleased() {
     store.close();
     assertThat(memory.usedBytes()).isZero();
   }
@@ -228,7 +228,7 @@ class RequestMemoryTest {
   }
 
   @Test
-  void nothingIsReadWhileThereIsNoRoomAtAll() {
+  void readsAreBusyWhileTheQuotaIsExhausted() {
     RawGetRequest get =
         RawGetRequest.newBuilder().setContext(CONTEXT).setKey(KEYS.getFirst()).build();
     memory.charge(memory.limitBytes());

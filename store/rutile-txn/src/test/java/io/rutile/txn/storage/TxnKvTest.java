@@ -248,7 +248,7 @@ class TxnKvTest {
   }
 
   @Test
-  void t16AsyncCommitsLieAboveEveryReadBeforeThem() {
+  void t16MinCommitTsExceedsEveryEarlierRead() {
     long start = store.tso();
     long read = store.tso();
     assertThat(value("k", read)).isNull();
@@ -277,7 +277,7 @@ class TxnKvTest {
   }
 
   @Test
-  void resolvingARegionGoesOnOverSeveralBatches() {
+  void resolvingARegionSpansSeveralBatches() {
     long start = store.tso();
     List<String> keysAndValues = new ArrayList<>();
     for (int i = 0; i < 700; i++) {
@@ -356,7 +356,7 @@ class TxnKvTest {
   }
 
   @Test
-  void getsThatArriveTogetherAreAnsweredEachAtItsPlace() throws InterruptedException {
+  void batchedGetsAreAnsweredByIndex() throws InterruptedException {
     long start = store.tso();
     prewrite(prewriteOf(start, "a", "1", "b", "2"));
     commit(start, store.tso(), "a");
@@ -389,7 +389,7 @@ class TxnKvTest {
   }
 
   @Test
-  void rowAtHandIsReadAtItsVersionAndGoesWithTheFirstLock() {
+  void aCachedRowIsServedFromItsCommitTsUntilItIsLocked() {
     long start = store.tso();
     prewrite(prewriteOf(start, "a", "1"));
     long before = store.tso();
@@ -419,7 +419,7 @@ class TxnKvTest {
   }
 
   @Test
-  void readBelowTheNewestVersionKeepsNothing() {
+  void aReadBelowTheNewestVersionCachesNothing() {
     long first = store.tso();
     prewrite(prewriteOf(first, "a", "1"));
     commit(first, store.tso(), "a");
@@ -526,13 +526,13 @@ class TxnKvTest {
   }
 
   @Test
-  void aReaderDoesNotPassALockWhoseWriteHasAnUnknownEnd() {
+  void aMemoryLockStaysIfItsWriteIsUndetermined() {
     GetResponse response = getAfterAsyncPrewriteThatFails(new IllegalStateException("broken"));
     assertThat(response.getError().getLocked().getUseAsyncCommit()).isTrue();
   }
 
   @Test
-  void aLockInMemoryEndsWithTheRefusalOfItsWrite() {
+  void aMemoryLockIsReleasedIfItsWriteIsRejected() {
     GetResponse response = getAfterAsyncPrewriteThatFails(RegionErrors.staleCommand());
     assertThat(response.getNotFound()).isTrue();
   }

@@ -303,7 +303,7 @@ public final class SingleEngineKv implements RaftKv {
       }
       case Modify.DeleteRange range -> {
         requireInside(range.start());
-        requireNotBehind(range.end());
+        requireEndInside(range.end());
         if (!range.notifyOnly()) {
           batch.deleteRange(
               range.cf(), KeyCodec.dataKey(range.start()), KeyCodec.dataEndKey(range.end()));
@@ -313,7 +313,7 @@ public final class SingleEngineKv implements RaftKv {
   }
 
   /** Checks an exclusive end key; an empty one is unbounded. */
-  private void requireNotBehind(byte[] bound) {
+  private void requireEndInside(byte[] bound) {
     if (end.length > 0 && (bound.length == 0 || Bytes.compare(bound, end) > 0)) {
       throw RegionErrors.keyNotInRegion(bound, regionId, start, end);
     }

@@ -176,7 +176,7 @@ public final class ClusterMutants {
         new Mutant(
             "missing secondary not forbidden",
             "io.rutile.txn.command.action.RollbackAction",
-            "forbid",
+            "forbidPrewrite",
             insteadOfCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
         trimmedRegions());
   }

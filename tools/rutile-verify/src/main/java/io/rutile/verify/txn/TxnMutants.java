@@ -60,7 +60,7 @@ public final class TxnMutants {
         mutant(
             "lost pessimistic lock amended without a check",
             ACTION + "PrewriteAction",
-            "judgeMissing",
+            "checkMissingLock",
             replaceBody(code ->
                 code.new_(NO_LOCK)
                     .dup()
@@ -95,7 +95,7 @@ public final class TxnMutants {
         mutant(
             "rollback not noted on another's async lock",
             ACTION + "RollbackAction",
-            "noteOnOthersLock",
+            "recordInOtherTxnLock",
             doNothing()),
         mutant(
             "rollbacks in the lock forgotten by its commit",
@@ -121,7 +121,7 @@ public final class TxnMutants {
         mutant(
             "missing secondary not forbidden",
             ACTION + "RollbackAction",
-            "forbid",
+            "forbidPrewrite",
             insteadOfCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
         mutant(
             "fence of a rewritten record ignored",
@@ -239,7 +239,7 @@ public final class TxnMutants {
         mutant(
             "lock of another transaction overwritten",
             ACTION + "PrewriteAction",
-            "othersLock",
+            "otherTxnLockError",
             replaceBody(code -> code.aconst_null().areturn())),
         mutant(
             "primary not verified",

@@ -162,8 +162,8 @@ public final class AdminCommands {
       case AdminOutcome.LeadershipOffered offered -> leadership.onOfferApplied(offered);
       case AdminOutcome.Refused _,
           AdminOutcome.FlashbackChanged _,
-          AdminOutcome.HashAsked _,
-          AdminOutcome.HashTold _ -> {}
+          AdminOutcome.HashRequested _,
+          AdminOutcome.HashReceived _ -> {}
     }
     replica.adminProposals().onApplied(outcome);
   }

@@ -125,7 +125,7 @@ final class LogGc {
       if (replicated <= firstIndex + 1
           || replicated < appliedIndex
           || skippedTicks < config.reserveMaxTicks()) {
-        replica.store().metrics().loops().cutSkipped();
+        replica.store().metrics().loops().logGcSkipped();
         return 0;
       }
       bound = replicated;

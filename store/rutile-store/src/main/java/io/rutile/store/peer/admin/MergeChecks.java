@@ -53,7 +53,7 @@ final class MergeChecks {
         || region.getIsInFlashback()) {
       return "a conf change or a flashback is in progress";
     }
-    if (!MergePlan.areNeighbours(region, target)) {
+    if (!MergePlan.areAdjacent(region, target)) {
       return "the regions are not adjacent";
     }
     if (!onSameStores(region, target)) {

@@ -310,7 +310,10 @@ public final class Splits {
       replica.node().ping(); // new regions can elect only where the split is known to be committed
       for (Region region : split.plan().regions()) {
         if (region.getId() != replica.regionId()) {
-          leadership.heartbeat().reporter().reportPart(region, replica.image().self().getStoreId());
+          leadership
+              .heartbeat()
+              .reporter()
+              .reportSplitRegion(region, replica.image().self().getStoreId());
         }
       }
       leadership.heartbeat().report();

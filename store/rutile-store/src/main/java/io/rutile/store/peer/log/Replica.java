@@ -318,7 +318,9 @@ public final class Replica {
         host.compactLog(regionId, compacted.truncatedIndex() + 1);
         return false;
       }
-      case AdminOutcome.HashAsked _, AdminOutcome.HashTold _, AdminOutcome.LeadershipOffered _ -> {
+      case AdminOutcome.HashRequested _,
+          AdminOutcome.HashReceived _,
+          AdminOutcome.LeadershipOffered _ -> {
         return false;
       }
       case AdminOutcome.PeersChanged changed -> {

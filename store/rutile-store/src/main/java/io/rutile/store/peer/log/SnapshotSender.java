@@ -179,15 +179,15 @@ final class SnapshotSender {
   private static @Nullable Snapshot generate(
       StoreContext store, long regionId, long requestedNanos) {
     long began = store.clock().monotonicNanos();
-    store.metrics().snapshots().makes(began - requestedNanos);
-    Snapshot made = writeFiles(store, regionId);
-    if (made != null) {
-      long bytes = SnapshotFiles.dataOf(made).getFileSize();
-      store.metrics().snapshots().made(store.clock().monotonicNanos() - began, bytes);
+    store.metrics().snapshots().generationStarted(began - requestedNanos);
+    Snapshot generated = writeFiles(store, regionId);
+    if (generated != null) {
+      long bytes = SnapshotFiles.dataOf(generated).getFileSize();
+      store.metrics().snapshots().generated(store.clock().monotonicNanos() - began, bytes);
     } else {
-      store.metrics().snapshots().notMade();
+      store.metrics().snapshots().generationFailed();
     }
-    return made;
+    return generated;
   }
 
   private static @Nullable Snapshot writeFiles(StoreContext store, long regionId) {

@@ -140,7 +140,7 @@ final class ConsistencyCheck {
     }
   }
 
-  void onLeaderHash(AdminOutcome.HashTold outcome) {
+  void onLeaderHash(AdminOutcome.HashReceived outcome) {
     leaderHash = new LeaderHash(outcome.hashedIndex(), outcome.hash());
     compare();
   }

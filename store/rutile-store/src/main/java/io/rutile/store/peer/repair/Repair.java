@@ -74,7 +74,7 @@ public final class Repair {
     staleCheck.onHeard(leaderId);
   }
 
-  public void onVerifyHash(AdminOutcome.HashTold outcome) {
+  public void onVerifyHash(AdminOutcome.HashReceived outcome) {
     consistency.onLeaderHash(outcome);
   }
 

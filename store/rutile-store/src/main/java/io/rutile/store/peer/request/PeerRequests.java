@@ -223,10 +223,10 @@ public final class PeerRequests {
     }
     Entry entry = message.getEntries(0);
     ReadIndexContext context = ReadIndexContext.parse(entry.getData());
-    ByteString judged = context == null ? null : context.judged(this::memoryLock);
-    return judged == null
+    ByteString locked = context == null ? null : context.checkLocks(this::memoryLock);
+    return locked == null
         ? message
-        : message.toBuilder().setEntries(0, entry.toBuilder().setData(judged)).build();
+        : message.toBuilder().setEntries(0, entry.toBuilder().setData(locked)).build();
   }
 
   private Optional<LockInfo> memoryLock(ReadIndexRequest read) {

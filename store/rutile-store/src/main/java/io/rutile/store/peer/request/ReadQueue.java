@@ -95,7 +95,7 @@ final class ReadQueue {
         guards.add(guard);
       }
     }
-    ByteString context = ReadIndexContext.question(replica.peerId(), id, guards);
+    ByteString context = ReadIndexContext.encodeRequest(replica.peerId(), id, guards);
     asked.put(id, new Round(waiting, lockChecked, context, replica.host().iterationNanos()));
     waiting = new ArrayList<>();
     replica.node().readIndex(context);

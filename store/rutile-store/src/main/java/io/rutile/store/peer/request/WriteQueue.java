@@ -89,7 +89,7 @@ final class WriteQueue {
       from = to;
       entries++;
     }
-    store.metrics().loops().proposedAtOnce(entries);
+    store.metrics().loops().proposedBatch(entries);
     waiting.clear();
   }
 

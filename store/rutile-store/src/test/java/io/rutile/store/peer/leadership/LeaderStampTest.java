@@ -26,22 +26,22 @@ class LeaderStampTest {
 
   @Test
   void aLateStampDoesNotOverrideTheLeadersReturnToRaftsTimers() {
-    hear(6, 1, WITHDRAWN);
+    receive(6, 1, WITHDRAWN);
     assertThat(stamp.isWithdrawn(view)).isTrue();
-    hear(6, 2, 0);
-    hear(6, 1, WITHDRAWN);
+    receive(6, 2, 0);
+    receive(6, 1, WITHDRAWN);
     assertThat(stamp.isWithdrawn(view)).isFalse();
   }
 
   @Test
   void aLeaderOfAnEarlierReleaseReplacesAnyStamp() {
-    hear(6, 9, WITHDRAWN);
-    hear(7, 0, 0);
+    receive(6, 9, WITHDRAWN);
+    receive(7, 0, 0);
     assertThat(stamp.isWithdrawn(view)).isFalse();
     assertThat(stamp.isWatched(view)).isFalse();
   }
 
-  private void hear(long term, long revision, long epoch) {
+  private void receive(long term, long revision, long epoch) {
     stamp.onLeaderMessage(
         RaftMessage.newBuilder()
             .setMessage(Message.newBuilder().setTerm(term))

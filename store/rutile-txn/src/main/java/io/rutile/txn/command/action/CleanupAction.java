@@ -44,8 +44,8 @@ public final class CleanupAction {
       RollbackAction.rollBackLock(changes, reader, encodedKey, record, own, !protect);
       return;
     }
-    TxnFate fate =
-        RollbackAction.fateWithoutLock(
+    TxnStatusResult status =
+        RollbackAction.statusWithoutLock(
             changes,
             reader,
             encodedKey,
@@ -53,7 +53,7 @@ public final class CleanupAction {
             record,
             protect ? IfMissing.ROLL_BACK_PROTECTED : IfMissing.ROLL_BACK,
             false);
-    if (fate instanceof TxnFate.Committed committed) {
+    if (status instanceof TxnStatusResult.Committed committed) {
       throw new TxnError.Committed(startTs, committed.commitTs(), KeyCodec.decode(encodedKey))
           .exception();
     }

@@ -184,7 +184,7 @@ public final class PessimisticLockAction {
     long forUpdateTs = newer != null ? conflictTs : spec.forUpdateTs();
     Lock lock = newLock(forUpdateTs, LastChanges.above(newest), newer != null);
     byte[] value = value(key, put, newer != null);
-    LockRecord record = container == null ? fresh(key, lock) : container.with(lock);
+    LockRecord record = container == null ? newRecord(key, lock) : container.with(lock);
     return new Acquired(value, conflictTs, record, !wasShared && !key.shared());
   }
 
@@ -219,7 +219,7 @@ public final class PessimisticLockAction {
         .build();
   }
 
-  private static LockRecord fresh(Key key, Lock lock) {
+  private static LockRecord newRecord(Key key, Lock lock) {
     return key.shared() ? new SharedLocks(false, List.of(lock)) : lock;
   }
 

@@ -52,7 +52,7 @@ public final class PrewriteAction {
       concurrency.updateMaxTs(txn.startTs(), false);
     }
     LockRecord record = reader.loadLock(mutation.encodedKey());
-    LockStatus status = judge(mutation, record);
+    LockStatus status = checkLock(mutation, record);
     if (status instanceof LockStatus.Done done) {
       return done.minCommitTs();
     }
@@ -140,21 +140,22 @@ public final class PrewriteAction {
     }
   }
 
-  private LockStatus judge(PrewriteMutation mutation, @Nullable LockRecord record) {
+  private LockStatus checkLock(PrewriteMutation mutation, @Nullable LockRecord record) {
     return switch (record) {
-      case null -> judgeMissing(mutation);
-      case SharedLocks shared -> judgeShared(mutation, shared);
-      case Lock lock when lock.startTs() != txn.startTs() -> throw othersLock(mutation, lock);
-      case Lock lock when mutation.shared() -> throw locked(mutation, lock);
-      case Lock lock when lock.isPessimistic() -> judgeOwnPessimistic(mutation, lock, null);
-      case Lock lock -> judgeOwnPrewritten(mutation, lock);
+      case null -> checkMissingLock(mutation);
+      case SharedLocks shared -> checkSharedLock(mutation, shared);
+      case Lock lock when lock.startTs() != txn.startTs() ->
+          throw otherTxnLockError(mutation, lock);
+      case Lock lock when mutation.shared() -> throw lockedError(mutation, lock);
+      case Lock lock when lock.isPessimistic() -> checkOwnPessimisticLock(mutation, lock, null);
+      case Lock lock -> checkOwnPrewrittenLock(mutation, lock);
     };
   }
 
-  private LockStatus judgeMissing(PrewriteMutation mutation) {
+  private LockStatus checkMissingLock(PrewriteMutation mutation) {
     if (!mutation.expectsPessimisticLock()) {
       if (mutation.shared()) {
-        throw lost(mutation, LockLoss.SHARED_LOCK_NOT_HELD);
+        throw lockNotFound(mutation, LockLoss.SHARED_LOCK_NOT_HELD);
       }
       return new LockStatus.None();
     }
@@ -163,18 +164,18 @@ public final class PrewriteAction {
     VersionedWrite newest = reader.newestWrite(mutation.encodedKey(), TimeStamp.MAX);
     if (mutation.shared()
         || (newest != null && Long.compareUnsigned(newest.commitTs(), txn.startTs()) >= 0)) {
-      throw lost(mutation, LockLoss.LOCK_MISSING_AMEND_FAIL);
+      throw lockNotFound(mutation, LockLoss.LOCK_MISSING_AMEND_FAIL);
     }
     return new LockStatus.Amended(newest);
   }
 
-  private LockStatus judgeShared(PrewriteMutation mutation, SharedLocks shared) {
+  private LockStatus checkSharedLock(PrewriteMutation mutation, SharedLocks shared) {
     Lock own = shared.member(txn.startTs());
     if (own == null) {
       if (mutation.shared()) {
-        throw lost(mutation, LockLoss.LOCK_MISSING_AMEND_FAIL);
+        throw lockNotFound(mutation, LockLoss.LOCK_MISSING_AMEND_FAIL);
       }
-      throw locked(mutation, shared);
+      throw lockedError(mutation, shared);
     }
     if (!mutation.shared()) {
       throw new TxnError.BadRequest(
@@ -182,23 +183,23 @@ public final class PrewriteAction {
           .exception();
     }
     return own.isPessimistic()
-        ? judgeOwnPessimistic(mutation, own, shared)
+        ? checkOwnPessimisticLock(mutation, own, shared)
         : new LockStatus.Done(0);
   }
 
-  private LockStatus judgeOwnPessimistic(
+  private LockStatus checkOwnPessimisticLock(
       PrewriteMutation mutation, Lock lock, @Nullable SharedLocks container) {
     if (!txn.isPessimistic()) {
       throw new TxnError.LockTypeNotMatch(txn.startTs(), mutation.rawKey(), true).exception();
     }
     Long expected = mutation.expectedForUpdateTs();
     if (expected != null && lock.forUpdateTs() != expected) {
-      throw lost(mutation, LockLoss.LOCK_FOR_UPDATE_TS_MISMATCH);
+      throw lockNotFound(mutation, LockLoss.LOCK_FOR_UPDATE_TS_MISMATCH);
     }
     return new LockStatus.Pessimistic(lock, container);
   }
 
-  private LockStatus judgeOwnPrewritten(PrewriteMutation mutation, Lock lock) {
+  private LockStatus checkOwnPrewrittenLock(PrewriteMutation mutation, Lock lock) {
     if (txn.generation() > 0 && Long.compareUnsigned(lock.generation(), txn.generation()) >= 0) {
       return new LockStatus.Done(0); // a stale flush
     }
@@ -210,10 +211,10 @@ public final class PrewriteAction {
         : new LockStatus.Done(lock.useAsyncCommit() ? lock.minCommitTs() : 0);
   }
 
-  private TxnException othersLock(PrewriteMutation mutation, Lock lock) {
+  private TxnException otherTxnLockError(PrewriteMutation mutation, Lock lock) {
     return mutation.expectsPessimisticLock() && !mutation.shared()
-        ? lost(mutation, LockLoss.LOCK_TS_MISMATCH)
-        : locked(mutation, lock);
+        ? lockNotFound(mutation, LockLoss.LOCK_TS_MISMATCH)
+        : lockedError(mutation, lock);
   }
 
   /**
@@ -221,7 +222,7 @@ public final class PrewriteAction {
    * it did not lock protects nothing, and is reported with TTL 0 so that the client resolves it
    * immediately.
    */
-  private TxnException locked(PrewriteMutation mutation, LockRecord record) {
+  private TxnException lockedError(PrewriteMutation mutation, LockRecord record) {
     LockRecord shown =
         txn.isPessimistic() && !mutation.shared() && record instanceof Lock lock
             ? lock.toBuilder().ttl(0).build()
@@ -229,7 +230,7 @@ public final class PrewriteAction {
     return new TxnError.KeyIsLocked(LockInfos.of(mutation.rawKey(), shown)).exception();
   }
 
-  private TxnException lost(PrewriteMutation mutation, LockLoss reason) {
+  private TxnException lockNotFound(PrewriteMutation mutation, LockLoss reason) {
     return new TxnError.PessimisticLockNotFound(txn.startTs(), mutation.rawKey(), reason)
         .exception();
   }
@@ -283,7 +284,7 @@ public final class PrewriteAction {
       if (isRollback) {
         return false;
       }
-      throw lost(mutation, LockLoss.NON_LOCK_KEY_CONFLICT);
+      throw lockNotFound(mutation, LockLoss.NON_LOCK_KEY_CONFLICT);
     }
     return true;
   }

@@ -61,7 +61,7 @@ public final class PrewriteBatch {
           writer.fallBack();
         }
       } catch (TxnException refused) {
-        long committed = mayBeLate(refused.error()) ? committedTs(mutation) : 0;
+        long committed = mayBeLateRetry(refused.error()) ? committedTs(mutation) : 0;
         if (committed != 0) {
           return alreadyCommitted(committed);
         }
@@ -80,7 +80,7 @@ public final class PrewriteBatch {
   }
 
   /** Whether the error could come from retrying the request after the transaction has committed. */
-  private boolean mayBeLate(TxnError error) {
+  private boolean mayBeLateRetry(TxnError error) {
     return switch (error) {
       case TxnError.Conflict conflict ->
           Long.compareUnsigned(conflict.conflictCommitTs(), txn.startTs()) > 0;

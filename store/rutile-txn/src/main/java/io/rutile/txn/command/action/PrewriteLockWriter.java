@@ -142,17 +142,17 @@ public final class PrewriteLockWriter {
    */
   private @Nullable Lock publish(PrewriteMutation mutation, Lock.Builder lock) {
     lock.useOnePc(kind == CommitKind.ONE_PHASE);
-    Lock asked = lock.build();
+    Lock requested = lock.build();
     ConcurrencyView.Guard guard = concurrency.lockKey(mutation.encodedKey());
     LongFunction<@Nullable Lock> maker =
         maxTs -> {
           long newest = unsignedMax(unsignedMax(maxTs, txn.startTs()), txn.forUpdateTs());
-          long minCommitTs = unsignedMax(asked.minCommitTs(), newest + 1);
+          long minCommitTs = unsignedMax(requested.minCommitTs(), newest + 1);
           boolean tooLarge =
               TimeStamp.isMax(newest)
                   || (txn.maxCommitTs() != 0
                       && Long.compareUnsigned(minCommitTs, txn.maxCommitTs()) > 0);
-          return tooLarge ? null : asked.toBuilder().minCommitTs(minCommitTs).build();
+          return tooLarge ? null : requested.toBuilder().minCommitTs(minCommitTs).build();
         };
     Lock published = guard.publish(maker);
     changes.addGuard(guard);

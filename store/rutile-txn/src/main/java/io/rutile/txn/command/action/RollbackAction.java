@@ -80,7 +80,7 @@ public final class RollbackAction {
    *
    * @param mismatch another transaction's lock on the key, or null
    */
-  public static TxnFate fateWithoutLock(
+  public static TxnStatusResult statusWithoutLock(
       TxnChanges changes,
       MvccReader reader,
       byte[] encodedKey,
@@ -90,26 +90,26 @@ public final class RollbackAction {
       boolean resolvingPessimisticLock) {
     CommitRecord found = reader.commitRecord(encodedKey, startTs);
     if (found.committedTs() != 0) {
-      return new TxnFate.Committed(found.committedTs());
+      return new TxnStatusResult.Committed(found.committedTs());
     }
     if (!(found instanceof CommitRecord.None none)) {
-      return TxnFate.ROLLED_BACK;
+      return TxnStatusResult.ROLLED_BACK;
     }
     if (ifMissing == IfMissing.REFUSE) {
       throw new TxnError.TxnNotFound(startTs, KeyCodec.decode(encodedKey)).exception();
     }
     if (resolvingPessimisticLock) {
-      return TxnFate.LEFT_ALONE;
+      return TxnStatusResult.LEFT_ALONE;
     }
     boolean isProtected = ifMissing == IfMissing.ROLL_BACK_PROTECTED;
     if (!isProtected) {
       collapsePrevious(changes, reader, encodedKey, startTs);
     }
     if (none.overlapped() == null) {
-      noteOnOthersLock(changes, encodedKey, startTs, mismatch, isProtected);
+      recordInOtherTxnLock(changes, encodedKey, startTs, mismatch, isProtected);
     }
     putRollback(changes, encodedKey, startTs, isProtected, none.overlapped());
-    return TxnFate.ROLLED_BACK_NOW;
+    return TxnStatusResult.ROLLED_BACK_NOW;
   }
 
   /**
@@ -119,7 +119,7 @@ public final class RollbackAction {
    * @param record the key's lock CF record, or null
    * @return the transaction's previous record
    */
-  public static CommitRecord forbid(
+  public static CommitRecord forbidPrewrite(
       TxnChanges changes,
       MvccReader reader,
       byte[] encodedKey,
@@ -132,7 +132,7 @@ public final class RollbackAction {
     }
     if (found instanceof CommitRecord.None none) {
       if (own == null) {
-        noteOnOthersLock(changes, encodedKey, startTs, record, true);
+        recordInOtherTxnLock(changes, encodedKey, startTs, record, true);
       }
       putRollback(changes, encodedKey, startTs, true, none.overlapped());
       collapsePrevious(changes, reader, encodedKey, startTs);
@@ -144,7 +144,7 @@ public final class RollbackAction {
    * A protected rollback must survive another transaction's commit at the same timestamp. So it is
    * recorded in the lock of an async commit that may still get that commit_ts.
    */
-  static void noteOnOthersLock(
+  static void recordInOtherTxnLock(
       TxnChanges changes,
       byte[] encodedKey,
       long startTs,

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Write batching. Each region receives three writes in a row, before the first is committed. */
-class GatheredWritesTest {
+class WriteBatchingTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int WRITES = 3;
 
@@ -25,7 +25,7 @@ class GatheredWritesTest {
 
   @ParameterizedTest
   @CsvSource({"2, 3", "20, 2"})
-  void laterOnesShareAnEntryWhereManyRegionsAreBusy(int regions, int entriesOfEach) {
+  void laterWritesShareAnEntryWhenManyRegionsAreBusy(int regions, int entriesOfEach) {
     RaftstoreConfig oneLoop = RaftstoreConfig.defaults().with("raftstore.store-pool-size", 1);
     try (SimCluster cluster = new SimCluster(59, 3, oneLoop, directory)) {
       SimClient client = new SimClient(cluster);

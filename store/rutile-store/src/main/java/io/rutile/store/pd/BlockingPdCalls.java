@@ -15,13 +15,13 @@ import org.slf4j.LoggerFactory;
  * Makes blocking PD calls during store startup. The store cannot start without PD, so calls are
  * retried while PD is busy or changing its leader. Used by the thread that opens the store.
  */
-public final class PdAnswers {
-  private static final Logger LOG = LoggerFactory.getLogger(PdAnswers.class);
+public final class BlockingPdCalls {
+  private static final Logger LOG = LoggerFactory.getLogger(BlockingPdCalls.class);
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Clock clock;
 
-  public PdAnswers(Clock clock) {
+  public BlockingPdCalls(Clock clock) {
     this.clock = clock;
   }
 
@@ -39,7 +39,7 @@ public final class PdAnswers {
         if (!(e.getCause() instanceof RuntimeException cause)) {
           throw e;
         }
-        if (!isSilence(cause)) {
+        if (!isUnavailable(cause)) {
           throw cause;
         }
         LOG.atWarn().addKeyValue("error", cause.getMessage()).log("PD is unavailable, retrying");
@@ -50,7 +50,7 @@ public final class PdAnswers {
     }
   }
 
-  private static boolean isSilence(RuntimeException failure) {
+  private static boolean isUnavailable(RuntimeException failure) {
     return failure instanceof RutileException known
         && known.category() == ErrorCategory.RETRY_LATER
         && known.code().equals(ErrorCodes.PD_IO);

@@ -33,7 +33,7 @@ import io.rutile.proto.kvrpcpb.TxnInfo;
 import java.util.Map;
 
 /** Builds a request from a script line. */
-final class ScriptVerbs {
+final class ScriptRequests {
   private static final Map<String, Op> OPS =
       Map.of(
           "put", Op.Put,
@@ -46,10 +46,10 @@ final class ScriptVerbs {
           "sharedpessimistic", Op.SharedPessimisticLock,
           "rollback", Op.Rollback);
 
-  private ScriptVerbs() {}
+  private ScriptRequests() {}
 
   static Message request(ScriptLine line) {
-    return switch (line.verb()) {
+    return switch (line.command()) {
       case "get" ->
           GetRequest.newBuilder()
               .setContext(line.context())
@@ -100,7 +100,7 @@ final class ScriptVerbs {
   }
 
   private static Message write(ScriptLine line) {
-    return switch (line.verb()) {
+    return switch (line.command()) {
       case "prewrite" -> prewrite(line);
       case "commit" ->
           CommitRequest.newBuilder()
@@ -145,7 +145,7 @@ final class ScriptVerbs {
   }
 
   private static Message pessimistic(ScriptLine line) {
-    return switch (line.verb()) {
+    return switch (line.command()) {
       case "acquire" -> acquire(line);
       case "release" ->
           PessimisticRollbackRequest.newBuilder()

@@ -29,12 +29,12 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that reads stop early once their response is no longer needed. */
 @Timeout(60)
-class UselessReadTest {
+class ReadCancellationTest {
   private static final List<ByteString> KEYS =
       IntStream.range(0, 5000)
           .mapToObj(i -> ByteString.copyFromUtf8("r\0\0\0%05d".formatted(i)))
           .toList();
-  private static final int LOOKS = 5;
+  private static final int CHECKS = 5;
   private static final Context CONTEXT =
       Context.newBuilder()
           .setRegionId(SingleEngineKv.REGION_ID)
@@ -43,7 +43,7 @@ class UselessReadTest {
           .build();
 
   private final TestStorage store = new TestStorage(APIVersion.V2);
-  private final AtomicInteger looks = new AtomicInteger();
+  private final AtomicInteger checks = new AtomicInteger();
 
   @AfterEach
   void close() {
@@ -52,14 +52,14 @@ class UselessReadTest {
 
   @Test
   void whenTheClientIsGone() {
-    expectEnd(() -> looks.incrementAndGet() >= LOOKS, "deadline is exceeded");
+    expectEnd(() -> checks.incrementAndGet() >= CHECKS, "deadline is exceeded");
   }
 
   @Test
   void whenTheDeadlineHasPassed() {
     expectEnd(
         () -> {
-          if (looks.incrementAndGet() == LOOKS) {
+          if (checks.incrementAndGet() == CHECKS) {
             store.clock().advanceNanos(2_000_000_000L);
           }
           return false;
@@ -72,7 +72,7 @@ class UselessReadTest {
     CompletableFuture<Void> stopped = new CompletableFuture<>();
     expectEnd(
         () -> {
-          if (looks.incrementAndGet() == LOOKS) {
+          if (checks.incrementAndGet() == CHECKS) {
             Thread.ofPlatform()
                 .start(() -> {
                   store.storage().close();
@@ -99,11 +99,11 @@ class UselessReadTest {
     KEYS.forEach(key -> put.addPairs(KvPair.newBuilder().setKey(key).setValue(key)));
     assertThat(await(store.storage().raw().batchPut(put.build())).getError()).isEmpty();
     for (Supplier<CompletionStage<Error>> read : reads) {
-      looks.set(0);
+      checks.set(0);
       CompletableFuture<Error> error = new CompletableFuture<>();
       RequestScope.run(gone, () -> false, null, () -> read.get().thenAccept(error::complete));
       assertThat(await(error).toString()).contains(text);
-      assertThat(looks.get()).isEqualTo(LOOKS);
+      assertThat(checks.get()).isEqualTo(CHECKS);
     }
   }
 

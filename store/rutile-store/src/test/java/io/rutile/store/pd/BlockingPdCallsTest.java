@@ -11,24 +11,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class PdAnswersTest {
-  private final PdAnswers pd = new PdAnswers(Clock.system());
+class BlockingPdCallsTest {
+  private final BlockingPdCalls pd = new BlockingPdCalls(Clock.system());
   private final AtomicInteger calls = new AtomicInteger();
 
   @Test
-  void aSilentPdIsAskedAgain() {
-    Refusal silence = new Refusal(ErrorCodes.PD_IO, ErrorCategory.RETRY_LATER);
+  void anUnavailablePdIsRetried() {
+    Refusal unavailable = new Refusal(ErrorCodes.PD_IO, ErrorCategory.RETRY_LATER);
     assertThat(
             pd.<Integer>await(() ->
                 calls.incrementAndGet() == 1
-                    ? CompletableFuture.failedFuture(silence)
+                    ? CompletableFuture.failedFuture(unavailable)
                     : CompletableFuture.completedFuture(7)))
         .isEqualTo(7);
     assertThat(calls).hasValue(2);
   }
 
   @Test
-  void aRefusalIsFinal() {
+  void aRejectionIsNotRetried() {
     Refusal refusal = new Refusal(ErrorCodes.PD_STORE_TOMBSTONE, ErrorCategory.CALLER);
     assertThatThrownBy(() ->
             pd.await(() -> {

@@ -21,40 +21,40 @@ import org.slf4j.LoggerFactory;
  * when several agents have work at once. A thread prefers the agent that it is named after, so
  * under load the thread names show which agent is busy.
  *
- * <p>Invariants: the thread that holds an agent's {@link Seat} owns the agent, and acquiring it
+ * <p>Invariants: the thread that holds an agent's {@link Slot} owns the agent, and acquiring it
  * makes all earlier iterations visible. A thread declares itself idle before it releases an agent,
  * so there is an idle thread for every free agent, and no agent waits for another's disk I/O.
  *
  * <p>An agent throws only on a broken invariant or a disk failure. The failure is reported, and the
  * agent never runs again.
  */
-public final class Crew {
-  private static final Logger LOG = LoggerFactory.getLogger(Crew.class);
+public final class AgentPool {
+  private static final Logger LOG = LoggerFactory.getLogger(AgentPool.class);
 
   /** The longest that an idle thread parks before checking the agents again. */
-  private static final long REST_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+  private static final long PARK_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   /** The recheck interval for a running agent, whose next due time is not known yet. */
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  private static final long REST_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long PARK_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Clock clock;
   private final Consumer<Throwable> onFailure;
-  private final Seat[] seats;
+  private final Slot[] slots;
   private volatile boolean stopped;
 
-  public Crew(List<? extends Agent> agents, Clock clock, Consumer<Throwable> onFailure) {
+  public AgentPool(List<? extends Agent> agents, Clock clock, Consumer<Throwable> onFailure) {
     this.clock = clock;
     this.onFailure = onFailure;
-    this.seats = agents.stream().map(Seat::new).toArray(Seat[]::new);
+    this.slots = agents.stream().map(Slot::new).toArray(Slot[]::new);
   }
 
   /** Starts the threads. Each agent runs one iteration immediately. */
   public void start() {
-    for (Seat seat : seats) {
-      seat.agent.mailbox().onMail(seat::call);
-      seat.hand.thread.start();
+    for (Slot slot : slots) {
+      slot.agent.mailbox().onMail(slot::schedule);
+      slot.poolThread.thread.start();
     }
   }
 
@@ -63,14 +63,14 @@ public final class Crew {
    * hang on an unresponsive disk. Anything that it writes later is rejected, or is equivalent to a
    * crash.
    */
-  public void stop(Duration patience) {
+  public void stop(Duration timeout) {
     stopped = true;
-    for (Seat seat : seats) {
-      LockSupport.unpark(seat.hand.thread);
+    for (Slot slot : slots) {
+      LockSupport.unpark(slot.poolThread.thread);
     }
-    long deadline = clock.monotonicNanos() + patience.toNanos();
-    for (Seat seat : seats) {
-      awaitEnd(seat.hand.thread, deadline);
+    long deadline = clock.monotonicNanos() + timeout.toNanos();
+    for (Slot slot : slots) {
+      awaitEnd(slot.poolThread.thread, deadline);
     }
   }
 
@@ -96,9 +96,9 @@ public final class Crew {
   }
 
   /** The exclusive right to run an agent. */
-  private final class Seat {
+  private final class Slot {
     private final Agent agent;
-    private final Hand hand;
+    private final PoolThread poolThread;
     private final AtomicBoolean taken = new AtomicBoolean(true);
 
     /** The due time that the agent reported after its last iteration. */
@@ -106,9 +106,9 @@ public final class Crew {
 
     private volatile @Nullable Thread lingering;
 
-    Seat(Agent agent) {
+    Slot(Agent agent) {
       this.agent = agent;
-      this.hand = new Hand(this);
+      this.poolThread = new PoolThread(this);
     }
 
     boolean hasWork(long now) {
@@ -122,24 +122,24 @@ public final class Crew {
       }
     }
 
-    boolean take() {
+    boolean tryAcquire() {
       return !taken.get() && taken.compareAndSet(false, true);
     }
 
     /** Rechecks for work, since a command offered while the slot was held woke no thread. */
-    void leave(long now) {
+    void release(long now) {
       taken.set(false);
       if (stopped || hasWork(now)) {
-        call();
+        schedule();
       }
     }
 
     /** Assigns the slot to an idle thread, unless it is already held. */
-    void call() {
-      if (take() && !hand.give(this)) {
+    void schedule() {
+      if (tryAcquire() && !poolThread.assign(this)) {
         int next = 0;
-        while (!seats[next].hand.give(this)) {
-          next = (next + 1) % seats.length;
+        while (!slots[next].poolThread.assign(this)) {
+          next = (next + 1) % slots.length;
         }
       }
     }
@@ -149,42 +149,42 @@ public final class Crew {
    * One pool thread. It exits holding a slot, whose agent it closes, so each agent is closed
    * exactly once.
    */
-  private final class Hand {
-    private final Seat own;
+  private final class PoolThread {
+    private final Slot own;
     private final Thread thread;
 
     /** Null while the thread is idle. Only then may other threads set it. */
-    private final AtomicReference<@Nullable Seat> held;
+    private final AtomicReference<@Nullable Slot> held;
 
-    Hand(Seat own) {
+    PoolThread(Slot own) {
       this.own = own;
       this.held = new AtomicReference<>(own);
       this.thread = Thread.ofPlatform().name(own.agent.name()).unstarted(this::run);
     }
 
-    boolean give(Seat seat) {
-      boolean given = held.get() == null && held.compareAndSet(null, seat);
-      if (given) {
+    boolean assign(Slot slot) {
+      boolean assigned = held.get() == null && held.compareAndSet(null, slot);
+      if (assigned) {
         LockSupport.unpark(thread);
       }
-      return given;
+      return assigned;
     }
 
     private void run() {
-      Seat seat = own;
+      Slot slot = own;
       try {
         while (!stopped) {
-          seat.agent.turn();
-          seat.dueNanos = seat.agent.nextTurnNanos();
-          for (Seat other : seats) {
+          slot.agent.turn();
+          slot.dueNanos = slot.agent.nextTurnNanos();
+          for (Slot other : slots) {
             other.wakeIfReady();
           }
-          seat = seat.agent.lingers() ? linger(seat) : moveOn(seat);
+          slot = slot.agent.lingers() ? linger(slot) : nextSlot(slot);
         }
       } catch (RuntimeException | Error e) {
         onFailure.accept(e);
       } finally {
-        seat.agent.close();
+        slot.agent.close();
       }
     }
 
@@ -192,65 +192,65 @@ public final class Crew {
      * Keeps the slot while waiting, because this thread could miss the deadline while running
      * another agent.
      */
-    private Seat linger(Seat seat) {
-      seat.lingering = thread;
+    private Slot linger(Slot slot) {
+      slot.lingering = thread;
       long now = clock.monotonicNanos();
-      for (Seat other : seats) {
+      for (Slot other : slots) {
         if (other.hasWork(now)) {
-          other.call();
+          other.schedule();
         }
       }
-      while (!stopped && seat.agent.lingers() && now < seat.dueNanos) {
-        LockSupport.parkNanos(this, seat.dueNanos - now);
+      while (!stopped && slot.agent.lingers() && now < slot.dueNanos) {
+        LockSupport.parkNanos(this, slot.dueNanos - now);
         now = clock.monotonicNanos();
       }
-      seat.lingering = null;
-      return seat;
+      slot.lingering = null;
+      return slot;
     }
 
     /**
      * Picks the slot to run next, and wakes other threads for the remaining agents that have work.
      */
-    private Seat moveOn(Seat last) {
+    private Slot nextSlot(Slot last) {
       long now = clock.monotonicNanos();
-      Seat next = own.hasWork(now) && (own == last || own.take()) ? own : null;
-      for (Seat other : seats) {
+      Slot next = own.hasWork(now) && (own == last || own.tryAcquire()) ? own : null;
+      for (Slot other : slots) {
         if (other == last || other.taken.get() || !other.hasWork(now)) {
           continue;
         }
-        if (next == null && other.take()) {
+        if (next == null && other.tryAcquire()) {
           next = other;
         } else {
-          other.call();
+          other.schedule();
         }
       }
       if (next == last || (next == null && last.hasWork(now))) {
         return last;
       }
       held.set(next);
-      last.leave(now);
+      last.release(now);
       return next == null ? rest() : next;
     }
 
     /** Parks until a slot is assigned, and meanwhile schedules agents that become due. */
-    private Seat rest() {
-      Seat given = held.get();
-      while (given == null) {
+    private Slot rest() {
+      Slot assigned = held.get();
+      while (assigned == null) {
         long now = clock.monotonicNanos();
-        long due = now + REST_NANOS_MAX;
-        for (Seat seat : seats) {
-          long wanted = seat.dueNanos;
+        long due = now + PARK_NANOS_MAX;
+        for (Slot slot : slots) {
+          long wanted = slot.dueNanos;
           if (stopped || wanted <= now) {
-            seat.call();
+            slot.schedule();
           }
           due = Math.min(due, wanted <= now ? now + RECHECK_NANOS : wanted);
         }
         if (held.get() == null) {
-          LockSupport.parkNanos(this, Math.max(REST_NANOS_MIN, due - now));
+          LockSupport.parkNanos(this, Math.max(PARK_NANOS_MIN, due - now));
         }
-        given = held.get();
+        assigned = held.get();
       }
-      return given;
+      return assigned;
     }
   }
 }

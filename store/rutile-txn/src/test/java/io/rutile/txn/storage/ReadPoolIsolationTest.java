@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class GetsBesideQueriesTest {
+class ReadPoolIsolationTest {
   private static final int QUERIES = 100;
 
   private final TestStorage store = new TestStorage(APIVersion.V1);

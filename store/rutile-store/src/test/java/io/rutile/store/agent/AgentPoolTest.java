@@ -18,22 +18,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class CrewTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+class AgentPoolTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int ROUNDS = 20_000;
   private static final int STEPS = 5;
 
   private final Clock clock = Clock.system();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private final List<Runner> agents = IntStream.range(0, 3).mapToObj(Runner::new).toList();
-  private final Crew crew = new Crew(agents, clock, failures::add);
+  private final AgentPool pool = new AgentPool(agents, clock, failures::add);
   private final Semaphore disk = new Semaphore(0);
 
   /** An agent that runs its queued tasks, and detects two threads running it at once. */
   private final class Runner implements Agent {
     private final Worker worker;
-    private final AtomicBoolean inTurn = new AtomicBoolean();
-    private final AtomicInteger turns = new AtomicInteger();
+    private final AtomicBoolean running = new AtomicBoolean();
+    private final AtomicInteger iterations = new AtomicInteger();
     private final AtomicInteger closes = new AtomicInteger();
     private boolean ticks;
     private volatile boolean lingers;
@@ -59,10 +59,10 @@ class CrewTest {
 
     @Override
     public boolean turn() {
-      assertThat(inTurn.getAndSet(true)).as("already running").isFalse();
+      assertThat(running.getAndSet(true)).as("already running").isFalse();
       boolean worked = worker.turn();
-      turns.incrementAndGet();
-      inTurn.set(false);
+      iterations.incrementAndGet();
+      running.set(false);
       return worked;
     }
 
@@ -79,20 +79,20 @@ class CrewTest {
 
   @BeforeEach
   void start() {
-    crew.start();
+    pool.start();
   }
 
   @AfterEach
   void eachAgentIsClosedOnce() {
     disk.release(agents.size());
-    crew.stop(PATIENCE);
+    pool.stop(TIMEOUT);
     assertThat(agents).allSatisfy(agent -> assertThat(agent.closes).hasValue(1));
     assertThat(failures).isEmpty();
   }
 
   /** No timer is set, so a missed wakeup would leave a command queued forever. */
   @Test
-  void noMailIsSleptThroughAndNoTurnIsTakenTwice() throws InterruptedException {
+  void noWakeupIsLostAndNoAgentRunsOnTwoThreads() throws InterruptedException {
     Semaphore arrived = new Semaphore(0);
     for (int round = 0; round < ROUNDS; round++) {
       int atOnce = 1 + round % 4;
@@ -100,7 +100,7 @@ class CrewTest {
         int first = round + i;
         agent(first).mailbox().offer(() -> relay(first, STEPS, arrived));
       }
-      assertThat(arrived.tryAcquire(atOnce, PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(arrived.tryAcquire(atOnce, TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     }
   }
 
@@ -114,7 +114,7 @@ class CrewTest {
 
   @Test
   void aThreadFollowsTheWorkThatItsAgentPassesOn() {
-    await().atMost(PATIENCE).until(this::isPassedOnWithinOneThread);
+    await().atMost(TIMEOUT).until(this::isPassedOnWithinOneThread);
   }
 
   private boolean isPassedOnWithinOneThread() {
@@ -129,7 +129,7 @@ class CrewTest {
   }
 
   @Test
-  void anAgentGetsMailAndTicksWhileItsThreadWaitsForTheDiskOfAnother() {
+  void anAgentKeepsRunningWhileItsThreadIsBlockedInAnother() {
     Runner loop = agent(0);
     loop.mailbox()
         .offer(() -> {
@@ -137,15 +137,15 @@ class CrewTest {
           agent(1).mailbox().passOn(disk::acquireUninterruptibly);
           agent(2).mailbox().passOn(disk::acquireUninterruptibly);
         });
-    await().atMost(PATIENCE).until(() -> disk.getQueueLength() == 2);
+    await().atMost(TIMEOUT).until(() -> disk.getQueueLength() == 2);
 
-    int before = loop.turns.get();
-    await().atMost(PATIENCE).until(() -> loop.turns.get() > before + 3);
+    int before = loop.iterations.get();
+    await().atMost(TIMEOUT).until(() -> loop.iterations.get() > before + 3);
     assertAnswers(loop);
   }
 
   @Test
-  void anAgentLingersUntilTheTurnThatItWaitsFor() {
+  void anAgentLingersUntilTheAwaitedIterationEnds() {
     for (int round = 0; round < ROUNDS; round++) {
       startLingering(false, () -> agent(0).lingers = false);
       assertAnswers(agent(0));
@@ -153,20 +153,20 @@ class CrewTest {
   }
 
   @Test
-  void anAgentLingersOnlyUntilItsDeadlineIfThatTurnHangs() {
+  void anAgentLingersOnlyUntilItsDeadlineIfThatIterationHangs() {
     startLingering(true, disk::acquireUninterruptibly);
-    await().atMost(PATIENCE).until(disk::hasQueuedThreads);
+    await().atMost(TIMEOUT).until(disk::hasQueuedThreads);
     assertAnswers(agent(0));
   }
 
   @Test
   void aStopEndsTheLingering() {
     startLingering(false, () -> {});
-    crew.stop(PATIENCE);
+    pool.stop(TIMEOUT);
     assertThat(agent(0).closes).hasValue(1);
   }
 
-  private void startLingering(boolean hasDeadline, Runnable awaitedTurn) {
+  private void startLingering(boolean hasDeadline, Runnable awaitedTask) {
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     agent(0)
         .mailbox()
@@ -177,21 +177,21 @@ class CrewTest {
               .mailbox()
               .passOn(() -> {
                 started.complete(true);
-                awaitedTurn.run();
+                awaitedTask.run();
               });
         });
-    assertThat(started).succeedsWithin(PATIENCE);
+    assertThat(started).succeedsWithin(TIMEOUT);
   }
 
   @Test
-  void anAgentThatThrowsIsReportedAndClosedWhileTheOthersGoOn() {
+  void anAgentThatThrowsIsReportedAndClosedWhileTheOthersContinue() {
     IllegalStateException broken = new IllegalStateException("an invariant");
     Runnable breaks =
         () -> {
           throw broken;
         };
     agent(0).mailbox().offer(() -> agent(1).mailbox().passOn(breaks));
-    await().atMost(PATIENCE).until(() -> agent(1).closes.get() == 1);
+    await().atMost(TIMEOUT).until(() -> agent(1).closes.get() == 1);
 
     assertThat(failures.poll()).isSameAs(broken);
     agent(1).mailbox().offer(breaks);
@@ -202,18 +202,18 @@ class CrewTest {
   @Test
   void aStopDoesNotWaitForAnAgentThatHangs() {
     agent(1).mailbox().offer(disk::acquireUninterruptibly);
-    await().atMost(PATIENCE).until(disk::hasQueuedThreads);
+    await().atMost(TIMEOUT).until(disk::hasQueuedThreads);
 
-    crew.stop(Duration.ofMillis(10));
+    pool.stop(Duration.ofMillis(10));
 
-    await().atMost(PATIENCE).until(() -> agent(0).closes.get() + agent(2).closes.get() == 2);
+    await().atMost(TIMEOUT).until(() -> agent(0).closes.get() + agent(2).closes.get() == 2);
     assertThat(agent(1).closes).hasValue(0);
   }
 
   private static void assertAnswers(Runner agent) {
     CompletableFuture<Boolean> answer = new CompletableFuture<>();
     agent.mailbox().offer(() -> answer.complete(true));
-    assertThat(answer).succeedsWithin(PATIENCE);
+    assertThat(answer).succeedsWithin(TIMEOUT);
   }
 
   private Runner agent(int number) {

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  * accepted only if it lists all CFs in TiKV's order. ReadIndex requests use TiKV's format, and
  * there is no store liveness. Used by the simulation's thread.
  */
-final class TikvManners {
-  private static final List<String> FAMILIES = List.of("default", "lock", "write");
+final class TikvBehavior {
+  private static final List<String> CFS = List.of("default", "lock", "write");
 
   /** Identifies a peer of a region. */
-  private record Pair(long regionId, long peerId) {}
+  private record PeerKey(long regionId, long peerId) {}
 
   private final Set<Long> stores = new HashSet<>();
-  private final Map<Pair, RaftMessage> handOvers = new HashMap<>();
-  private final Set<Pair> placed = new HashSet<>();
+  private final Map<PeerKey, RaftMessage> handOvers = new HashMap<>();
+  private final Set<PeerKey> prechecked = new HashSet<>();
 
   void adopt(long storeId) {
     stores.add(storeId);
@@ -58,7 +58,7 @@ final class TikvManners {
         || inner.getMsgType() != MessageType.MsgTimeoutNow) {
       return message;
     }
-    handOvers.put(new Pair(message.getRegionId(), inner.getTo()), message);
+    handOvers.put(new PeerKey(message.getRegionId(), inner.getTo()), message);
     return message.toBuilder()
         .setMessage(
             Message.newBuilder()
@@ -78,13 +78,13 @@ final class TikvManners {
     if (message.hasExtraMsg()
         && message.getExtraMsg().getType() == ExtraMessageType.MsgSnapGenPrecheckResponse
         && message.getExtraMsg().getSnapGenPrecheckPassed()) {
-      placed.add(new Pair(message.getRegionId(), message.getFromPeer().getId()));
+      prechecked.add(new PeerKey(message.getRegionId(), message.getFromPeer().getId()));
     }
     Message inner = message.getMessage();
     if (inner.getMsgType() != MessageType.MsgTransferLeader || inner.getIndex() == 0) {
       return null;
     }
-    RaftMessage order = handOvers.remove(new Pair(message.getRegionId(), inner.getFrom()));
+    RaftMessage order = handOvers.remove(new PeerKey(message.getRegionId(), inner.getFrom()));
     if (order == null || order.getMessage().getTerm() != inner.getLogTerm()) {
       return null;
     }
@@ -94,14 +94,14 @@ final class TikvManners {
 
   /** Whether a snapshot would pass between these stores. */
   boolean admits(RaftMessage head) {
-    Pair receiver = new Pair(head.getRegionId(), head.getToPeer().getId());
-    boolean mayLeave = !has(head.getFromPeer().getStoreId()) || placed.remove(receiver);
+    PeerKey receiver = new PeerKey(head.getRegionId(), head.getToPeer().getId());
+    boolean mayLeave = !has(head.getFromPeer().getStoreId()) || prechecked.remove(receiver);
     boolean isComplete =
         SnapshotFiles.dataOf(head.getMessage().getSnapshot()).getMeta().getCfFilesList().stream()
             .map(SnapshotCFFile::getCf)
             .distinct()
             .toList()
-            .equals(FAMILIES);
+            .equals(CFS);
     return mayLeave && (isComplete || !has(head.getToPeer().getStoreId()));
   }
 }

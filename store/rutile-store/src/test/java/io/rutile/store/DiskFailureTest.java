@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Stores with real threads, whose disk is full, failing, or filled by the Raft log. */
 @Timeout(120)
-class TroubledDiskTest {
+class DiskFailureTest {
   private static final Duration TICK = Duration.ofMillis(20);
   private static final Duration LEASE = Duration.ofMillis(180);
 
@@ -50,7 +50,7 @@ class TroubledDiskTest {
   private final SimPd pd = new SimPd(io.rutile.base.clock.Clock.system());
 
   /** The failure to inject into writes, or null. */
-  private volatile @Nullable Kind trouble;
+  private volatile @Nullable Kind injectedFailure;
 
   private static RaftstoreConfig config(int logWriters) {
     return RaftstoreConfig.defaults()
@@ -77,23 +77,23 @@ class TroubledDiskTest {
   }
 
   private void write() {
-    Kind kind = trouble;
+    Kind kind = injectedFailure;
     if (kind != null) {
       throw new EngineException(kind, "injected disk failure");
     }
   }
 
-  private KvEngine troubled(KvEngine engine) {
+  private KvEngine faulty(KvEngine engine) {
     return new ForwardingEngine(engine) {
       @Override
       public void write(WriteBatch batch, boolean sync) {
-        TroubledDiskTest.this.write();
+        DiskFailureTest.this.write();
         super.write(batch, sync);
       }
     };
   }
 
-  private RaftLog troubled(RaftLog log) {
+  private RaftLog faulty(RaftLog log) {
     return (RaftLog)
         Proxy.newProxyInstance(
             RaftLog.class.getClassLoader(),
@@ -108,17 +108,17 @@ class TroubledDiskTest {
 
   /** Fills the disk, and returns the writes that were in flight. All later ones are rejected. */
   private List<CompletableFuture<Applied>> fill(Store store, RegionContext context) {
-    trouble = Kind.NO_SPACE;
+    injectedFailure = Kind.NO_SPACE;
     List<CompletableFuture<Applied>> writes = new ArrayList<>();
     RealStore.await(
         "a refusal",
         () -> {
           writes.add(RealStore.put(store, context, "caught-" + writes.size(), 1));
-          return writes.stream().anyMatch(TroubledDiskTest::isRefused);
+          return writes.stream().anyMatch(DiskFailureTest::isRefused);
         });
     CompletableFuture<Applied> last = RealStore.put(store, context, "refused", 1);
     RealStore.await("an answer", () -> isRefused(last)); // so all earlier rejections have arrived
-    writes.removeIf(TroubledDiskTest::isRefused);
+    writes.removeIf(DiskFailureTest::isRefused);
     return writes;
   }
 
@@ -135,7 +135,7 @@ class TroubledDiskTest {
     MemoryKvEngine engine = new MemoryKvEngine();
     MemoryRaftLog log = new MemoryRaftLog();
     try (Store store =
-        open(config(logWriters), inLog ? engine : troubled(engine), inLog ? troubled(log) : log)) {
+        open(config(logWriters), inLog ? engine : faulty(engine), inLog ? faulty(log) : log)) {
       RegionContext context = RealStore.context(pd);
       RealStore.put(store, context, "before", 1).join();
       List<CompletableFuture<Applied>> caught = fill(store, context);
@@ -146,7 +146,7 @@ class TroubledDiskTest {
         }
       } while (System.nanoTime() - end < 0);
       assertThat(caught).isNotEmpty().noneMatch(CompletableFuture::isDone);
-      trouble = null;
+      injectedFailure = null;
       caught.forEach(CompletableFuture::join);
       RealStore.await(
           "room again",
@@ -163,9 +163,8 @@ class TroubledDiskTest {
   }
 
   @Test
-  void aStoreClosesAlthoughItsWritesWaitForRoom() {
-    try (Store store =
-        open(config(1), troubled(new MemoryKvEngine()), troubled(new MemoryRaftLog()))) {
+  void aStoreClosesWhileWritesWaitForDiskSpace() {
+    try (Store store = open(config(1), faulty(new MemoryKvEngine()), faulty(new MemoryRaftLog()))) {
       RegionContext context = RealStore.context(pd);
       RealStore.put(store, context, "before", 1).join();
       assertThat(fill(store, context)).isNotEmpty();
@@ -180,10 +179,10 @@ class TroubledDiskTest {
     MemoryKvEngine engine = new MemoryKvEngine();
     MemoryRaftLog log = new MemoryRaftLog();
     try (Store store =
-        open(config(1), inLog ? engine : troubled(engine), inLog ? troubled(log) : log)) {
+        open(config(1), inLog ? engine : faulty(engine), inLog ? faulty(log) : log)) {
       RegionContext context = RealStore.context(pd);
       RealStore.put(store, context, "before", 1).join();
-      trouble = Kind.IO;
+      injectedFailure = Kind.IO;
       RealStore.put(store, context, "lost", 1);
       RealStore.await("a fatal error", () -> !fatal.isEmpty());
       assertThat(fatal).hasSize(1).first().asString().contains("injected disk failure");
@@ -195,15 +194,15 @@ class TroubledDiskTest {
   /** No region's own limits would trigger log GC here. */
   @ParameterizedTest
   @CsvSource({"65536, 1000000000", "1000000000, 60000"})
-  void regionsCutTheirLogsWhenAllTogetherTakeTooMuchOfTheDisk(long threshold, long available) {
+  void regionsCompactTheirLogsWhenTheTotalIsTooLarge(long threshold, long available) {
     disk.setAvailable(available);
     RaftLogConfig tiny = new RaftLogConfig(4096, threshold, true, 0);
-    RaftstoreConfig greedy =
+    RaftstoreConfig noLogGc =
         config(1)
             .with("raftstore.raft-log-gc-tick-interval", "1d")
             .with("raftstore.raft-log-gc-threshold", 1_000_000);
     try (RaftLog log = SegmentRaftLog.open(directory.resolve("raft"), tiny);
-        Store store = open(greedy, new MemoryKvEngine(), log)) {
+        Store store = open(noLogGc, new MemoryKvEngine(), log)) {
       RegionContext context = RealStore.context(pd);
       for (int i = 0; i < 200; i++) {
         RealStore.put(store, context, "key-" + i, 1_000).join();

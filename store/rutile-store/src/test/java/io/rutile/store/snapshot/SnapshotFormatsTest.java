@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The snapshot formats of TiKV, Rutile and Rutile's first release. */
-class SnapshotFormsTest {
+class SnapshotFormatsTest {
   private static final Region REGION = InitialStates.firstRegion(5, 6, 1);
 
   @TempDir Path directory;
@@ -113,7 +113,7 @@ class SnapshotFormsTest {
   }
 
   @Test
-  void allFamiliesAreNamedAndThoseWithoutKeysHaveNoFile() throws Exception {
+  void allCfsAreListedAndEmptyOnesHaveNoFile() throws Exception {
     Snapshot snapshot = build();
 
     RaftSnapshotData data = SnapshotFiles.dataOf(snapshot);
@@ -132,11 +132,11 @@ class SnapshotFormsTest {
 
   /** That release expects an SST for each listed CF, and fails on an empty one. */
   @Test
-  void theFirstReleaseGetsWhatItCanRead() throws Exception {
+  void theLegacyFormatHasOnlyNonEmptySsts() throws Exception {
     Snapshot snapshot = build();
     FileSnapshotSource source = source(snapshot);
 
-    RaftSnapshotData data = source.toFirstForm();
+    RaftSnapshotData data = source.toLegacyFormat();
 
     assertThat(data.getMeta().getCfFilesList())
         .extracting(SnapshotCFFile::getCf)
@@ -157,7 +157,7 @@ class SnapshotFormsTest {
   }
 
   @Test
-  void aLargeFamilyMayComeInSeveralFiles() throws Exception {
+  void aLargeCfMayHaveSeveralFiles() throws Exception {
     RaftSnapshotData.Builder data = RaftSnapshotData.newBuilder().setRegion(REGION);
     List<byte[]> parts = new ArrayList<>();
     for (byte i = 0; i < 3; i++) {
@@ -192,7 +192,7 @@ class SnapshotFormsTest {
   }
 
   @Test
-  void aBrokenPlainFileIsNoSnapshot() throws Exception {
+  void aTruncatedPlainFileIsRejected() throws Exception {
     Path file = received.resolve("plain");
     Files.write(file, new byte[] {4, 'z', 1, 8, 1, 2, 0});
     assertThat(PlainFile.is(DataFiles.PLAIN, file)).isTrue();
@@ -201,7 +201,7 @@ class SnapshotFormsTest {
   }
 
   @Test
-  void aSnapshotOfTikvIsInstalled() throws Exception {
+  void aTikvSnapshotIsInstalled() throws Exception {
     Recording.SentSnapshot tikv = new Recording().snapshot(4);
     Snapshot snapshot = tikv.head().getMessage().getSnapshot();
     String key = SnapshotRegistry.keyOf(4, snapshot);

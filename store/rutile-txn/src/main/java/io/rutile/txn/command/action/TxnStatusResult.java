@@ -1,0 +1,19 @@
+package io.rutile.txn.command.action;
+
+/** A transaction's status, as determined from one of its keys. */
+public sealed interface TxnStatusResult {
+  record Committed(long commitTs) implements TxnStatusResult {}
+
+  /** It was already rolled back. */
+  record RolledBack() implements TxnStatusResult {}
+
+  /** It had no record, and this command rolls it back. */
+  record RolledBackNow() implements TxnStatusResult {}
+
+  /** It had no record, and none is written. */
+  record LeftAlone() implements TxnStatusResult {}
+
+  TxnStatusResult ROLLED_BACK = new RolledBack();
+  TxnStatusResult ROLLED_BACK_NOW = new RolledBackNow();
+  TxnStatusResult LEFT_ALONE = new LeftAlone();
+}
