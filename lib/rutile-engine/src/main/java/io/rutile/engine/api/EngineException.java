@@ -3,6 +3,8 @@ package io.rutile.engine.api;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** An engine operation failed, for example from an I/O error, a full disk or corruption. */
 public final class EngineException extends RutileException {
@@ -18,19 +20,31 @@ public final class EngineException extends RutileException {
   }
 
   private final Kind kind;
+  private final @Nullable String dataFile;
 
   public EngineException(Kind kind, String message, Throwable cause) {
+    this(kind, message, cause, null);
+  }
+
+  public EngineException(Kind kind, String message, Throwable cause, @Nullable String dataFile) {
     super(ErrorCodes.ENGINE_ENGINE, categoryOf(kind), message, cause);
     this.kind = kind;
+    this.dataFile = dataFile;
   }
 
   public EngineException(Kind kind, String message) {
     super(ErrorCodes.ENGINE_ENGINE, categoryOf(kind), message);
     this.kind = kind;
+    this.dataFile = null;
   }
 
   public Kind kind() {
     return kind;
+  }
+
+  /** The data file that failed, named as in {@link CorruptFile#name}, if the engine reports one. */
+  public Optional<String> dataFile() {
+    return Optional.ofNullable(dataFile);
   }
 
   /** Whether the failure reports corrupt data. */

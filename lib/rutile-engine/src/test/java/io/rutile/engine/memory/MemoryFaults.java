@@ -6,6 +6,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CorruptFile;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.FileIntegrity;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,11 @@ final class MemoryFaults implements FileIntegrity {
       KeyRange block = fault.badBlock();
       if (fault.file().cf() == cf && Bytes.inRange(key, block.start(), block.end())) {
         verify(fault.file().name());
-        throw new EngineException(EngineException.Kind.CORRUPTION, fault.file().reason());
+        throw new EngineException(
+            EngineException.Kind.CORRUPTION,
+            fault.file().reason(),
+            new IOException("bad block"),
+            fault.file().name());
       }
     }
     if (cf == Cf.DEFAULT && Arrays.equals(badBlobs.get(key), value)) {

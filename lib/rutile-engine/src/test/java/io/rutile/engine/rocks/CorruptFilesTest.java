@@ -3,6 +3,7 @@ package io.rutile.engine.rocks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.bytes.Bytes;
@@ -62,9 +63,12 @@ class CorruptFilesTest {
       writeCompacted(engine, "c");
       flipMiddle(file);
 
-      assertThatThrownBy(() -> readAll(engine, "b")).matches(EngineException::isCorruption);
+      EngineException failure =
+          catchThrowableOfType(EngineException.class, () -> readAll(engine, "b"));
+      assertThat(failure).matches(EngineException::isCorruption);
       assertThat(suspicions).hasPositiveValue();
       CorruptFile corrupt = onlyCorruptFile(engine);
+      assertThat(failure.dataFile()).hasValue(corrupt.name());
       assertThat(corrupt.reason()).contains(file.toString(), "checksum");
       assertThat(corrupt.range().start()).isEqualTo(key("b", 0));
       assertThat(corrupt.range().end()).isEqualTo(Bytes.next(key("b", KEYS - 1)));

@@ -236,18 +236,18 @@ public final class Healer implements Agent {
       }
     }
     if (engine.integrity().takeBlobSuspicion() && known.isEmpty() && !quarantine.hasSuspects()) {
-      parts.directory().images().forEach(image -> quarantine.suspect(image.id(), ""));
+      parts.directory().images().forEach(image -> quarantine.suspect(image.id(), Optional.empty()));
     }
   }
 
   /** Reads one suspected replica, unless a known corrupt file explains its failure. */
   private void probeSuspect() {
-    Map.Entry<Long, String> suspect = quarantine.takeSuspect();
+    Map.Entry<Long, Optional<String>> suspect = quarantine.takeSuspect();
     ReadView view = suspect == null ? null : viewOf(suspect.getKey());
     if (suspect == null
         || view == null
         || quarantine.covers(view.image())
-        || isExplained(suspect.getValue())) {
+        || isKnownCorrupt(suspect.getValue())) {
       return;
     }
     probe(view.image());
@@ -273,7 +273,7 @@ public final class Healer implements Agent {
     // Replace the replica only if the failure repeats.
     EngineException failure = ReplicaProbe.run(engine, range);
     inspectFiles();
-    if (failure != null && !isExplained(String.valueOf(failure.getMessage()))) {
+    if (failure != null && !isKnownCorrupt(failure.dataFile())) {
       add(new Corruption.Unreadable(range, "region " + image.id() + ": " + failure.getMessage()));
     }
   }
@@ -315,10 +315,10 @@ public final class Healer implements Agent {
     }
   }
 
-  private boolean isExplained(String failure) {
+  private boolean isKnownCorrupt(Optional<String> dataFile) {
     return known.stream()
         .map(Healer::fileOf)
-        .anyMatch(file -> file != null && failure.contains(file.name()));
+        .anyMatch(file -> file != null && dataFile.equals(Optional.of(file.name())));
   }
 
   private void evacuate() {

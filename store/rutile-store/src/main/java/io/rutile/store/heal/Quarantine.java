@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 public final class Quarantine {
   private final RegionDirectory directory;
   private final Mailbox<Boolean> wakeups = new Mailbox<>();
-  private final ConcurrentSkipListMap<Long, String> suspects = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Long, Optional<String>> suspects =
+      new ConcurrentSkipListMap<>();
   private final CompletableFuture<Void> reopen = new CompletableFuture<>();
   private final Queue<Corruption.Outvoted> verdicts = new ConcurrentLinkedQueue<>();
   private final Queue<Long> disputed = new ConcurrentLinkedQueue<>();
@@ -64,7 +65,8 @@ public final class Quarantine {
    * @return false if the failure is not corruption, and so is the caller's to handle
    */
   public boolean onReadFailure(long regionId, Throwable failure) {
-    if (!EngineException.isCorruption(failure)) {
+    if (!(failure instanceof EngineException corruption
+        && EngineException.isCorruption(corruption))) {
       return false;
     }
     RegionHandle handle = directory.handle(regionId);
@@ -73,7 +75,7 @@ public final class Quarantine {
       failedReads.put(regionId, view.image().version());
       probed.computeIfPresent(regionId, (_, last) -> last.readable() ? null : last);
     }
-    suspect(regionId, String.valueOf(failure.getMessage()));
+    suspect(regionId, corruption.dataFile());
     return true;
   }
 
@@ -244,14 +246,14 @@ public final class Quarantine {
     return reopen.isDone();
   }
 
-  void suspect(long regionId, String failure) {
-    if (suspects.putIfAbsent(regionId, failure) == null) {
+  void suspect(long regionId, Optional<String> dataFile) {
+    if (suspects.putIfAbsent(regionId, dataFile) == null) {
       wake();
     }
   }
 
-  /** The next suspected region and its read failure; null if there is none. */
-  Map.@Nullable Entry<Long, String> takeSuspect() {
+  /** The next suspected region and the file that its read failed in; null if there is none. */
+  Map.@Nullable Entry<Long, Optional<String>> takeSuspect() {
     return suspects.pollFirstEntry();
   }
 

@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,12 @@ public final class CorruptionReports {
   /** Whether an I/O error says that a data file is missing or has a bad sector. */
   public static boolean isLostData(String message) {
     return LOST.matcher(message).find() && DATA_FILE.matcher(message).find();
+  }
+
+  /** The name of the SST or blob file that a RocksDB error mentions, or null. */
+  static @Nullable String dataFileIn(String message) {
+    Matcher file = DATA_FILE.matcher(message);
+    return file.find() ? file.group(1) : null;
   }
 
   static void report(EngineException corruption) {

@@ -18,7 +18,9 @@ public final class RocksErrors {
         kind == EngineException.Kind.LOCKED
             ? "another store or tool is using this directory; stop it, or use another data directory"
             : e.getMessage();
-    EngineException translated = new EngineException(kind, what + ": " + cause, e);
+    String message = what + ": " + cause;
+    EngineException translated =
+        new EngineException(kind, message, e, CorruptionReports.dataFileIn(message));
     if (translated.kind() == EngineException.Kind.CORRUPTION) {
       CorruptionReports.report(translated);
     }
