@@ -96,6 +96,11 @@ public final class Txns {
     return timestamp(timeout).thenApply(now -> reader(now, timeout, youngUntilNanos));
   }
 
+  /** Reads at a timestamp that PD has just issued. */
+  public SnapshotReader freshSnapshot(long timestamp, Duration timeout) {
+    return reader(timestamp, timeout, nowNanos() + GcGuard.YOUNG_NANOS);
+  }
+
   /** Reads at any past timestamp. */
   public SnapshotReader snapshot(long timestamp, Duration timeout) {
     return reader(timestamp, timeout, nowNanos());
