@@ -42,7 +42,7 @@ public interface PdGateway {
   /** The store's metadata; tombstones included. */
   CompletionStage<Store> store(long storeId);
 
-  /** All stores that are not tombstones. */
+  /** All stores, including tombstones. */
   CompletionStage<List<Store>> allStores();
 
   CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest report);

@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
  * </ul>
  *
  * <p>Hibernation is safe: a follower withholds its vote until it has been awake for an election
- * timeout, and the leader's lease ends before that. It could hide a dead leader, which {@link
+ * timeout, or its store has withdrawn its support, and the leader's lease ends before either. It could hide a dead leader, which {@link
  * Failover} and {@link HibernationWatchdog} detect.
  */
 final class Hibernation {

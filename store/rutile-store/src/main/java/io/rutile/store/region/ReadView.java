@@ -8,7 +8,7 @@ import io.rutile.raft.core.LeaderLease;
  *
  * @param leader whether the peer leads the region in {@code term}
  * @param rangeChanging whether a split or merge is in progress. Another region may accept writes to
- *     these keys before this peer applies it, so local reads are suspended
+ *     these keys before this peer applies it, so lease reads are suspended
  * @param leaderId the known leader, or 0
  * @param appliedTerm term of the last applied entry. A leader reads locally only once it has
  *     applied an entry of its own term, and hence all earlier committed entries

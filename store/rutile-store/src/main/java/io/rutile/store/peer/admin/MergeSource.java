@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * The source region's side of a merge. Owned by: store loop.
  *
  * <p>The source's leader proposes PrepareMerge, after which the source accepts no proposals and
- * serves no reads. Each source peer then offers the tail of its log to the target's peer on its
- * store, until the target's leader proposes CommitMerge with it. To apply CommitMerge, the apply
+ * serves no reads. The source peer on the store of the target's leader then offers it the tail of
+ * its log, until that leader proposes CommitMerge with it. To apply CommitMerge, the apply
  * worker asks the local source peer to complete its log from the command, apply it and freeze. One
  * engine write then extends the target and tombstones the source. A crash at any point is safe:
  * both logs hold the commands, and the source's log is deleted only after that write is synced.
