@@ -194,11 +194,14 @@ public final class Importer {
     applies.acquire();
     try (MemoryReservation memory = newReservation()) {
       memory.replace(applyBytes(request));
-      long regionId = request.getContext().getRegionId();
-      Region region = region(regionId).orElseThrow(() -> RegionErrors.regionNotFound(regionId));
+      KeyRange keys = keysOf(request).intersection(keysAtLeader(request.getContext()));
       LogApply apply =
           new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
-      parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keysOf(request, region), apply::run);
+      if (keys.isEmpty()) {
+        apply.run(); // the region refuses any key that the files do have
+      } else {
+        parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
+      }
     } finally {
       applies.release();
     }
@@ -208,14 +211,21 @@ public final class Importer {
     return request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
   }
 
-  /** The keys that the request may write: those of its files that are in the region. */
-  private static KeyRange keysOf(ApplyRequest request, Region region) {
+  private static KeyRange keysOf(ApplyRequest request) {
     return filesOf(request).stream()
         .map(file -> new KeyRange(file.getStartKey().toByteArray(), file.getEndKey().toByteArray()))
-        .map(keysOf(region)::intersection)
-        .filter(keys -> !keys.isEmpty())
         .reduce(KeyRange::span)
-        .orElseGet(() -> keysOf(region));
+        .orElseThrow();
+  }
+
+  /** The region's keys. Refuses a stale route, which must not leave a gap on other keys. */
+  private KeyRange keysAtLeader(Context context) {
+    try (RegionSnapshot snapshot =
+        parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER))) {
+      return new KeyRange(snapshot.startKey(), snapshot.endKey());
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
   }
 
   /** Twice the files' uncompressed length, for the events and the Raft entries built from them. */

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.testing.OneNode;
@@ -22,15 +24,20 @@ import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;
 import io.rutile.client.Watch;
+import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.backup.MetaFile;
 import io.rutile.proto.backup.RawRange;
+import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.metapb.Region;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -334,6 +341,32 @@ class RestoreChecksTest {
     assertRestores(2, run(source, "restore", clipped, "--log", log));
     assertThat(read(source, "cli")).isEqualTo(read(target, "clip"));
     assertEndsOnlyWatchesOnItsKeys(source, beforeLog, "clip1", "clj");
+  }
+
+  /** Right after a split, PD may still name the region that had the keys before. */
+  @Test
+  void aLogRestoreWithAStaleRouteLeavesNoGap() {
+    byte[] key = KeyCodec.encode(Bytes.of("route1").toByteArray());
+    byte[] end = KeyCodec.encode(Bytes.of("route2").toByteArray());
+    write(source, "route1", "v");
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.of(null))) {
+      GrpcClusterClient client =
+          new GrpcClusterClient(channels, source.pdClient(), (_, _, _) -> {});
+      Region stale = PdClient.await(source.pdClient().scanRegions(key, end, 1)).getFirst().region();
+      source.splitAt("route2");
+      long before = patiently(source.db()::timestamp);
+      ApplyRequest.Builder request =
+          ApplyRequest.newBuilder().setContext(Route.contextOf(stale, stale.getPeers(0)));
+      request
+          .addMetasBuilder()
+          .setStartKey(ByteString.copyFrom(key))
+          .setEndKey(ByteString.copyFrom(end));
+
+      boolean refused = client.apply(request.build()).getStoreError().hasEpochNotMatch();
+
+      assertThat(client.gapsSince(before)).isEmpty();
+      assertThat(refused).isTrue();
+    }
   }
 
   private static void assertEndsOnlyWatchesOnItsKeys(
