@@ -12,6 +12,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionErrors;
+import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockType;
@@ -24,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -49,6 +51,7 @@ public final class GapRecorder implements UnloggedWrites {
   private final GapBoard gaps;
   private final LogCluster cluster;
   private final EngineReader engine;
+  private final ConcurrencyManager concurrency;
   private final Clock clock;
   private final Executor executor;
   private final Consumer<LogGap> onRecorded;
@@ -73,6 +76,7 @@ public final class GapRecorder implements UnloggedWrites {
       TaskBoard board,
       LogCluster cluster,
       EngineReader engine,
+      ConcurrencyManager concurrency,
       Clock clock,
       Executor executor,
       Consumer<LogGap> onRecorded) {
@@ -81,6 +85,7 @@ public final class GapRecorder implements UnloggedWrites {
     this.gaps = new GapBoard(board);
     this.cluster = cluster;
     this.engine = engine;
+    this.concurrency = concurrency;
     this.clock = clock;
     this.executor = executor;
   }
@@ -121,10 +126,19 @@ public final class GapRecorder implements UnloggedWrites {
 
   /**
    * A deletion erases locks too. Their transactions may have committed already, and the log would
-   * have only their other keys.
+   * have only their other keys. So this looks for locks as a read at {@code now} does: a
+   * transaction that it misses commits after {@code now}.
    */
   private long oldestOpenCommitTs(KeyRange range, long now) {
-    long oldest = now;
+    LongAccumulator oldest = new LongAccumulator(Math::min, now);
+    Consumer<Lock> erased =
+        lock -> {
+          if (lock.type() == LockType.PUT || lock.type() == LockType.DELETE) {
+            oldest.accumulate(lock.startTs() + 1);
+          }
+        };
+    concurrency.raiseMaxTs(now);
+    concurrency.checkRange(range.start(), range.end(), (_, lock) -> erased.accept(lock));
     try (EngineIterator locks =
         engine.iterator(
             Cf.LOCK,
@@ -133,9 +147,8 @@ public final class GapRecorder implements UnloggedWrites {
             ReadOptions.DEFAULT.withFillCache(false))) {
       for (locks.seekToFirst(); locks.valid(); locks.next()) {
         try {
-          if (LockCodec.decode(locks.value()) instanceof Lock lock
-              && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)) {
-            oldest = Math.min(oldest, lock.startTs() + 1);
+          if (LockCodec.decode(locks.value()) instanceof Lock lock) {
+            erased.accept(lock);
           }
         } catch (CorruptionException e) {
           // RawKV data of API V1 may be written to any column family.
@@ -147,7 +160,7 @@ public final class GapRecorder implements UnloggedWrites {
       }
       return 0; // a corrupt file may hide any lock, but must not prevent its own deletion
     }
-    return oldest;
+    return oldest.get();
   }
 
   /**

@@ -8,6 +8,10 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
 import io.rutile.region.RegionErrorException;
+import io.rutile.txn.concurrency.ConcurrencyManager;
+import io.rutile.txn.concurrency.ConcurrencyView.Guard;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,8 +21,10 @@ import org.junit.jupiter.api.Test;
 
 class GapRecorderTest {
   private final LogFixture store = new LogFixture();
+  private final ConcurrencyManager concurrency =
+      new ConcurrencyManager(0, store, Duration.ofMinutes(1));
   private final GapRecorder recorder =
-      new GapRecorder(store.board, store, store.engine, store, Runnable::run, _ -> {});
+      new GapRecorder(store.board, store, store.engine, concurrency, store, Runnable::run, _ -> {});
   private final CompletableFuture<String> ingest = new CompletableFuture<>();
 
   private CompletableFuture<String> begin() {
@@ -98,7 +104,7 @@ class GapRecorderTest {
   @Test
   void gapEndsOnceAnUnreachablePdIsBack() {
     List<Runnable> background = new ArrayList<>();
-    new GapRecorder(store.board, store, store.engine, store, background::add, _ -> {})
+    new GapRecorder(store.board, store, store.engine, concurrency, store, background::add, _ -> {})
         .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.board.down = true);
     store.board.down = false;
     assertThat(history(store.timestamp())).hasSize(1);
@@ -131,6 +137,31 @@ class GapRecorderTest {
         .extracting(LogGap::beginTs)
         .containsExactly(next + 1);
     assertThat(store.archive().gaps(after, end)).isEmpty();
+  }
+
+  @Test
+  void asyncCommitThatLocksDuringADeletionCommitsInsideItsGap() {
+    long start = store.timestamp();
+    store.pass(Duration.ofSeconds(1));
+    List<Long> commitTs = new ArrayList<>();
+    recorder.runBlocking(
+        LogGap.Kind.DELETE_RANGE,
+        ALL_KEYS,
+        () -> commitTs.add(Math.max(start, concurrency.maxTs()) + 1));
+
+    assertThat(history(start).getFirst().beginTs()).isLessThanOrEqualTo(commitTs.getFirst());
+  }
+
+  @Test
+  void deletionReachesBackToAPrewriteInFlight() {
+    long start = store.timestamp();
+    store.pass(Duration.ofSeconds(1));
+    try (Guard prewrite = concurrency.lockKey(LogFixture.encode("a"))) {
+      prewrite.publish(_ -> Lock.builder(LockType.PUT, new byte[] {'a'}, start).build());
+      recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    }
+
+    assertThat(history(start)).extracting(LogGap::beginTs).containsExactly(start + 1);
   }
 
   @Test

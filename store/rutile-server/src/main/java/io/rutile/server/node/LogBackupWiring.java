@@ -36,7 +36,15 @@ final class LogBackupWiring implements AutoCloseable {
     TaskBoard board = new PdTaskBoard(with.pd());
     LogCluster cluster = new RemoteLogCluster(with.pd(), with.channels(), api, with.clock());
     this.log = log;
-    this.unlogged = new GapRecorder(board, cluster, with.engine(), with.clock(), pdCalls, onGap);
+    this.unlogged =
+        new GapRecorder(
+            board,
+            cluster,
+            with.engine(),
+            with.storage().concurrency(),
+            with.clock(),
+            pdCalls,
+            onGap);
     if (config.logBackup().enable()) {
       log.start(
           new LogBackup.Parts(

@@ -135,7 +135,13 @@ final class MovementStore implements SimUpper.Extension {
     LogCluster others = new SimLogCluster(cluster, id());
     GapRecorder gaps =
         new GapRecorder(
-            cluster.pd, others, with.engine(), with.fibers(), with.fibers(), feeds::onGap);
+            cluster.pd,
+            others,
+            with.engine(),
+            with.storage().concurrency(),
+            with.fibers(),
+            with.fibers(),
+            feeds::onGap);
     startFeeds(with, gaps);
     startLog(with, others);
     lateCommits.start(
