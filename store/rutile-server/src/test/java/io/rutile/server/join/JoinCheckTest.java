@@ -148,7 +148,7 @@ class JoinCheckTest {
                 .versionToReport(null))
         .isEqualTo("7.5.2");
     assertThat(new JoinCheck(List.of(rutile("7.5.2")), null).versionToReport(null))
-        .as("nobody of TiKV is left")
+        .as("no TiKV store is left")
         .isEqualTo("8.5.0");
     assertThat(new JoinCheck(List.of(rutile("9.0.0")), null).versionToReport(null))
         .as("PD refuses lower ones")

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch of changes to the shared Raft log, written with one fsync. Owned by: the log writer, or a
+ * A batch of changes to the shared Raft log, written with at most one fsync. Owned by: the log writer, or a
  * store loop that writes its own appends.
  */
 final class LogWriteBatch {

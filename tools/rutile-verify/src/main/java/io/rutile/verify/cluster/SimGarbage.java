@@ -104,7 +104,7 @@ final class SimGarbage {
     return SafePoints.ofCluster(safePoint).withRetention(retention);
   }
 
-  /** The newest timestamp that nobody works with. */
+  /** The newest timestamp that no client still uses. */
   SafePoints belowHolds() {
     return SafePoints.ofCluster(oldestOpen() - 1);
   }
