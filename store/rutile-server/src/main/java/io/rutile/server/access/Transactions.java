@@ -7,6 +7,9 @@ public interface Transactions {
   /** The physical time that PD's TSO should have reached by now; 0 if it is not known yet. */
   long tsoMillis();
 
-  /** Starts resolving a transaction whose TTL has expired, with the store's own privileges. */
+  /**
+   * Starts resolving a transaction with the store's own privileges, but only if its TTL has
+   * expired. The caller need not check that.
+   */
   void resolve(ByteString primary, long startTs);
 }

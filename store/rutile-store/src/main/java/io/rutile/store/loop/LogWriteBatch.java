@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch of changes to the shared Raft log, written with at most one fsync. Owned by: the log writer, or a
- * store loop that writes its own appends.
+ * A batch of changes to the shared Raft log, written with at most one fsync. Owned by: the log
+ * writer, or a store loop that writes its own appends.
  */
 final class LogWriteBatch {
   /** A loop's batch ends once its entries hold this much heap, and so does a write of several. */

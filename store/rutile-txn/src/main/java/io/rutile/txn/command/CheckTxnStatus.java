@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a transaction's status at its primary key, for a caller that one of its locks blocks.
- * Rolls the transaction back if its TTL has expired. Otherwise pushes its min_commit_ts, if it has one, above the caller, which can then read past the lock. An async-commit lock is neither rolled back nor pushed, unless the request sets force_sync_commit.
+ * Rolls the transaction back if its TTL has expired. Otherwise pushes its min_commit_ts, if it has
+ * one, above the caller, which can then read past the lock. An async-commit lock is neither rolled
+ * back nor pushed, unless the request sets force_sync_commit.
  */
 public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   private final CheckTxnStatusRequest request;
