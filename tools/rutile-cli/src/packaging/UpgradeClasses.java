@@ -17,8 +17,8 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the classes of a jar anew in today's format, in place. Java verifies classes of the format
- * before Java 6 at each start, slowly, and leaves them out of its start-up caches.
+ * Rewrites a jar in place, upgrading its old class files. The JVM verifies classes older than Java
+ * 6 slowly at every start, and leaves them out of its startup caches.
  *
  * <pre>java UpgradeClasses.java JAR</pre>
  */
@@ -33,7 +33,7 @@ public final class UpgradeClasses {
         contents.put(entry, old.getInputStream(entry).readAllBytes());
       }
     }
-    // A jar that is written anew makes its start-up caches useless.
+    // Rewriting a jar invalidates its startup caches, so do it only if needed.
     if (contents.entrySet().stream().anyMatch(file -> isOld(file.getKey(), file.getValue()))) {
       write(jar, contents);
     }
@@ -64,7 +64,7 @@ public final class UpgradeClasses {
   }
 
   private static byte[] upgraded(ClassFile format, byte[] content) {
-    // Code that is taken over as a whole gets no stack maps, hence one instruction after the other.
+    // Copy instruction by instruction: a method body that is copied whole gets no stack maps.
     return format.transformClass(
         format.parse(content),
         ClassTransform.transformingMethodBodies((code, element) -> code.with(element))

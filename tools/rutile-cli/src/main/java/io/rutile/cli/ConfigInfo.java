@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code --config-info json} prints: every item with its default and its value in force. */
+/**
+ * Renders {@code --config-info json}: every configuration item with its default and current value.
+ */
 final class ConfigInfo {
   private ConfigInfo() {}
 

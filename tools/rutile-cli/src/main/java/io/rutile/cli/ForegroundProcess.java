@@ -14,14 +14,13 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Parts of a server that runs in the foreground until a signal ends the process: they are stopped
- * once, last started first, whether by the signal or because a later part did not start. Safe for
- * use by any thread.
+ * Runs a server in the foreground until a signal ends the process. Its components are stopped once,
+ * in reverse start order, on the signal or when a later component fails to start. Thread-safe.
  */
 final class ForegroundProcess {
   private static final Logger LOG = LoggerFactory.getLogger(ForegroundProcess.class);
 
-  /** Above what parts may take to stop, below the patience of systemd. */
+  /** Longer than components need to stop, and shorter than systemd's stop timeout. */
   private static final Duration STOP_PATIENCE = Duration.ofSeconds(60);
 
   private final Duration stopPatience;
@@ -36,10 +35,10 @@ final class ForegroundProcess {
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
-    // Units and pods take any other status than 0 for a failure.
+    // systemd and Kubernetes treat any nonzero exit status as a failure.
     Signals.handle("TERM", () -> end("SIGTERM"));
     Signals.handle("INT", () -> end("SIGINT"));
-    // Its default would end the process; scripts written for TiKV send it to have metrics logged.
+    // The default action would end the process. Scripts written for TiKV send it to log metrics.
     Signals.handle("USR1", () -> LOG.info("ignoring SIGUSR1; metrics are served at /metrics"));
   }
 
@@ -48,23 +47,21 @@ final class ForegroundProcess {
     System.exit(0);
   }
 
-  /** What starts the parts. */
+  /** Starts the server's components. */
   interface Start {
     void run(ForegroundProcess process);
   }
 
   /**
-   * Runs a server: starts its parts and waits for the signal, so that it never returns. When a part
-   * does not start, those before it are stopped and the failure is thrown.
+   * Starts a server and blocks until a signal ends the process. If a component fails to start,
+   * stops the earlier ones and rethrows the failure.
    */
   static int run(Start start) throws InterruptedException {
     return run(start, STOP_PATIENCE);
   }
 
   /**
-   * The same.
-   *
-   * @param stopPatience after which the process ends, whatever still hangs
+   * Like {@link #run(Start)}, but forces an exit if stopping takes longer than the given timeout.
    */
   static int run(Start start, Duration stopPatience) throws InterruptedException {
     ForegroundProcess process = new ForegroundProcess(stopPatience);
@@ -87,7 +84,7 @@ final class ForegroundProcess {
     return part;
   }
 
-  /** What is acknowledged is on disk, so this is no worse than a crash. */
+  /** Acknowledged writes are on disk, so a forced exit is no worse than a crash. */
   private void endAnyway() {
     Clock clock = Clock.system();
     if (!clock.awaitMonotonic(clock.monotonicNanos() + stopPatience.toNanos())) {

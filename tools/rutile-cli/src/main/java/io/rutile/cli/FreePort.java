@@ -9,14 +9,14 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Waits for the address of a server that is about to stop. */
+/** Waits for a server that is about to stop to release its port. */
 final class FreePort {
   private static final Logger LOG = LoggerFactory.getLogger(FreePort.class);
   private static final long PAUSE_MILLIS = 50;
 
   private FreePort() {}
 
-  /** Returns as soon as nobody listens where the URL says. */
+  /** Returns as soon as the URL's address can be bound. */
   static void await(String url) throws InterruptedException {
     HostPort address = HostPort.parse(url);
     CountDownLatch never = new CountDownLatch(1);

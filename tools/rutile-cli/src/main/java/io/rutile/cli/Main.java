@@ -33,11 +33,11 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Entry point of {@code rutile}. Exit codes: 0 done, also for a server that a signal stopped; 1
- * failed, 2 wrong usage, 130/143 for a tool that a signal stopped.
+ * The entry point of {@code rutile}. The exit code is 0 on success or when a signal stops a server,
+ * 1 on failure, 2 on a usage error, and 130 or 143 when a signal stops a tool.
  *
- * <p>An expected failure ({@link RutileException}, or failed I/O) is one line on standard error;
- * anything else is a bug and prints its stack trace.
+ * <p>An expected failure ({@link RutileException} or an I/O error) prints one line on standard
+ * error. Anything else is a bug and prints its stack trace.
  */
 @Command(
     name = "rutile",
@@ -68,13 +68,13 @@ public final class Main implements Runnable {
 
   public static void main(String[] arguments) {
     int exitCode = execute(arguments);
-    // Java ends by itself after this thread. When told to, it first asks every jar for a logger.
+    // Avoid System.exit if possible: it searches every jar for a logger first.
     if (exitCode != 0 || othersRun()) {
       System.exit(exitCode);
     }
   }
 
-  /** Whether Java would wait for another thread. */
+  /** Whether another non-daemon thread would keep the JVM alive. */
   private static boolean othersRun() {
     Thread[] threads = new Thread[Thread.activeCount() + 1];
     int count = Thread.enumerate(threads);
@@ -82,21 +82,22 @@ public final class Main implements Runnable {
         .anyMatch(thread -> !thread.isDaemon() && thread != Thread.currentThread());
   }
 
-  /** Runs a command as the process does, but for the end. */
+  /** Runs a command and returns its exit code. */
   static int execute(String... arguments) {
-    // Else picocli looks for Groovy in every jar.
+    // Otherwise picocli searches every jar for Groovy.
     System.setProperty("picocli.disable.closures", "true");
     return lineFor(arguments).execute(arguments);
   }
 
-  /** All commands with their flags. */
+  /** Returns the full command tree, with all flags. */
   public static CommandLine commandLine() {
     return commandLine(name -> true);
   }
 
   /**
-   * Scripts call the tools by the hundred, and to describe all commands takes longer than most of
-   * them run: those that no argument names are only listed. A completion needs all.
+   * Builds only the commands that the arguments name, and stubs for the rest. Building all of them
+   * takes longer than most take to run, and scripts call the tools hundreds of times. Generating
+   * shell completion needs the full tree.
    */
   static CommandLine lineFor(String... arguments) {
     List<String> words = List.of(arguments);
@@ -128,7 +129,7 @@ public final class Main implements Runnable {
     line.getSubcommands().values().forEach(Main::provideVersion);
   }
 
-  /** The process ends after this, and with it what a writer still holds. */
+  /** Flushes the output, since buffered text would be lost when the process exits. */
   private static int run(ParseResult parsed) {
     HelpRequests.check(parsed);
     try {

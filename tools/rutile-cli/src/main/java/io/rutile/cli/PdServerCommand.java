@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile pd-server}: one PD member as a process of its own, by PD's flags and configuration
- * file. A flag has precedence over the file.
+ * {@code rutile pd-server}: runs one PD member, with PD's flags and configuration file. Flags
+ * override the file.
  */
 @Command(
     name = "pd-server",
@@ -189,7 +189,7 @@ final class PdServerCommand implements Callable<Integer> {
           "--rebuild-from cannot be combined with --take-over or --force-new-cluster");
     }
     if (configCheck) {
-      PdFile.load(config, items(), hostName()); // refuses what nobody knows
+      PdFile.load(config, items(), hostName()); // rejects unknown settings
     }
     List<String> warnings = new ArrayList<>();
     PdFile loaded = PdFile.load(config, items(), hostName(), warnings::add);
@@ -202,7 +202,8 @@ final class PdServerCommand implements Callable<Integer> {
       return 0;
     }
     Logging.start(loaded.log());
-    for (String warning : warnings) { // a method reference would be logged as a line of ArrayList
+    for (String warning :
+        warnings) { // with a method reference, the log would name ArrayList as the caller
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));

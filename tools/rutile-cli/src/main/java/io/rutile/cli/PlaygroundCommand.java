@@ -30,9 +30,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile playground}: PD and a store in this process, until a signal comes. Several stores
- * run as processes of their own, so that any of them can be killed. The classes are those of
- * servers; only the caches are small here.
+ * {@code rutile playground}: runs PD and a store in this process until a signal arrives. With
+ * several stores, each gets its own process so that it can be killed. These are the production
+ * servers, with smaller caches.
  */
 @Command(
     name = "playground",
@@ -161,7 +161,7 @@ final class PlaygroundCommand implements Callable<Integer> {
     });
   }
 
-  /** The configuration of the store with that index. */
+  /** Returns the configuration of the store at {@code index}. */
   private Map<String, String> items(
       Path directory, PlaygroundHosts hosts, List<PdServer> members, int index) {
     String name = storeName(index);

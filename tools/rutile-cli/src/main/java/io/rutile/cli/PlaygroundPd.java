@@ -6,15 +6,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The PD members of a playground. */
+/** Starts the PD members of a playground. */
 final class PlaygroundPd {
   private PlaygroundPd() {}
 
-  /**
-   * Starts them and waits until one leads and all can be found.
-   *
-   * @param hosts where they listen and what clients are told
-   */
+  /** Starts the members and waits until they have a leader and all are discoverable. */
   static List<PdServer> start(
       ForegroundProcess process,
       Path directory,

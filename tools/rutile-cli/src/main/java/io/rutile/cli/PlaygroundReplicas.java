@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
-/** A new cluster begins with one replica; any store may be killed only once there are three. */
+/**
+ * Checks the replicas of a playground. A new cluster starts with one replica, and survives the loss
+ * of any store only once it has three.
+ */
 final class PlaygroundReplicas {
   static final int REPLICAS = 3;
 
@@ -26,7 +29,7 @@ final class PlaygroundReplicas {
 
   private PlaygroundReplicas() {}
 
-  /** Waits until every region has its voters; false when that takes too long. */
+  /** Waits until every region has three voters. Returns false on timeout. */
   static boolean await(List<String> pdEndpoints, Clock clock) {
     long deadline = clock.monotonicNanos() + PATIENCE.toNanos();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
@@ -42,7 +45,7 @@ final class PlaygroundReplicas {
     }
   }
 
-  /** The store that leads the most regions, whose death shows a failover; empty if none leads. */
+  /** Returns the store with the most leaders, if any. Killing it demonstrates a failover. */
   static Optional<Long> busiestLeader(List<String> pdEndpoints, Clock clock) {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, PATIENCE)) {

@@ -13,9 +13,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * One store of a playground as a process of its own; {@link StoreProcess} is its other side. Once
- * it serves it prints a {@link StoreEndpoint}. It ends with its input, which the playground holds
- * open, so that none is left when the playground is killed.
+ * The child process that runs one playground store; {@link StoreProcess} is the parent's side. It
+ * prints a {@link StoreEndpoint} once it is serving. It exits when its stdin closes, so killing the
+ * playground leaves no orphans.
  */
 @Command(
     name = "playground-store",
@@ -46,10 +46,10 @@ final class PlaygroundStoreCommand implements Callable<Integer> {
   private static void endWithInput() {
     try {
       while (System.in.read() >= 0) {
-        // Nothing is ever said.
+        // The parent never writes anything.
       }
     } catch (IOException e) {
-      // As good as the end.
+      // Treat it as end of input.
     }
     ProcessEnd.now(1);
   }

@@ -6,8 +6,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * Runs several commands in one process, for {@code bin/train-start}: Java writes down the classes
- * of one process only, and each tool uses others.
+ * Runs several commands in one process, for {@code bin/train-start}. The JVM records the loaded
+ * classes of only one process, and each tool loads different ones.
  */
 @Command(
     name = "rehearse",

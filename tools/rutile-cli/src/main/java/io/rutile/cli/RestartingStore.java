@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The store of a {@code tikv-server} process. When a repair needs the engine closed, the store
- * stops in good order and starts again within the process, so no supervisor has to. Thread-safe.
+ * shuts down cleanly and restarts in the same process, without a supervisor. Thread-safe.
  */
 final class RestartingStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RestartingStore.class);

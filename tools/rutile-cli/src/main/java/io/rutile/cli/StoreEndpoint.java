@@ -4,9 +4,9 @@ import io.rutile.server.node.StoreNode;
 import java.util.Optional;
 
 /**
- * Where a store of a playground serves.
+ * The addresses of a playground store.
  *
- * @param process that it runs in
+ * @param process the ID of the process that runs it
  */
 record StoreEndpoint(long storeId, String address, String statusAddress, long process) {
   private static final String LINE = "store serves: ";
@@ -16,7 +16,7 @@ record StoreEndpoint(long storeId, String address, String statusAddress, long pr
         node.storeId(), node.address(), node.statusAddress(), ProcessHandle.current().pid());
   }
 
-  /** As a store's process tells it to the playground's, among what else it may print. */
+  /** Formats the line that a store process prints for the playground, among its other output. */
   String toLine() {
     return LINE + storeId + " " + address + " " + statusAddress + " " + process;
   }

@@ -20,18 +20,18 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A store of a playground in a process of its own, so that it can be killed like any other. When it
- * ends before it is stopped, it is started again on its data. Safe for use by any thread.
+ * A playground store that runs in a child process, so that it can be killed. If it exits
+ * unexpectedly, it is restarted on the same data. Thread-safe.
  */
 final class StoreProcess {
-  /** A store that cannot start must not keep the machine busy. */
+  /** Delays restarts, so that a crash loop does not hog the machine. */
   private static final Executor AFTER_A_PAUSE =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
 
   private final List<String> command;
   private final PrintWriter out;
 
-  /** Where it served first; nowhere when it ended instead. */
+  /** The endpoint of the first start, or empty if the process exited before serving. */
   private final CompletableFuture<Optional<StoreEndpoint>> serving = new CompletableFuture<>();
 
   private Process process;
@@ -44,11 +44,11 @@ final class StoreProcess {
   }
 
   /**
-   * Starts several at once and waits until all serve. They stop with the playground, all at the
-   * same time.
+   * Starts stores in parallel and waits until all are serving. They stop together with the
+   * playground.
    *
-   * @param items of the configuration of each
-   * @param out hears when one is started again
+   * @param items the configuration items of each store
+   * @param out receives restart notices
    */
   static List<StoreEndpoint> startAll(
       ForegroundProcess playground, List<Map<String, String>> items, PrintWriter out) {
@@ -63,8 +63,8 @@ final class StoreProcess {
   }
 
   /**
-   * What each of so many servers on this machine may take. {@code RUTILE_HEAP} stands where it is
-   * set.
+   * Returns the JVM memory options for one of {@code servers} servers that share this machine.
+   * {@code RUTILE_HEAP} takes precedence if set.
    */
   static List<String> memoryOptions(Machine machine, int servers) {
     MemoryBudget each =
@@ -75,7 +75,7 @@ final class StoreProcess {
         "-Xmx" + each.heapBytes(), "-D" + DirectMemory.PROPERTY + "=" + each.directBytes());
   }
 
-  /** This program again, with the same options of the virtual machine and those. */
+  /** Builds the child's command line, with this JVM's options plus {@code more}. */
   private static List<String> command(Map<String, String> items, List<String> more) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -99,8 +99,8 @@ final class StoreProcess {
   }
 
   /**
-   * Reads what the store prints: where it serves, and what the virtual machine says, as a thread
-   * dump, which is passed on. The store would stand still if nobody read it.
+   * Reads the store's endpoint from its stdout and forwards other output, such as thread dumps. The
+   * store would block if the pipe filled up.
    */
   private void follow(Process running) {
     try {
@@ -121,9 +121,9 @@ final class StoreProcess {
   }
 
   /**
-   * Waits until the store serves, for the first time; from then on it is kept running.
+   * Waits for the store's first start. From then on, it is restarted whenever it exits.
    *
-   * @throws PlaygroundException when it ends instead; it has said why on standard error
+   * @throws PlaygroundException if it exits before serving; it prints the cause on standard error
    */
   private StoreEndpoint awaitServing() {
     StoreEndpoint endpoint =
@@ -151,10 +151,10 @@ final class StoreProcess {
     keepRunning(process, storeId);
   }
 
-  /** Asks the store to stop; it is not started again. */
+  /** Asks the store to stop, and disables restarts. */
   private synchronized void stop() {
     stopping = true;
-    process.toHandle().destroy(); // Process.destroy() would close its input, too, and so kill it
+    process.toHandle().destroy(); // Process.destroy() would also close its stdin, which kills it
   }
 
   private void awaitEnd() {

@@ -27,8 +27,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile tikv-server}: one store as a process of its own, by TiKV's flags and configuration
- * file. A flag has precedence over the file.
+ * {@code rutile tikv-server}: runs one store, with TiKV's flags and configuration file. Flags
+ * override the file.
  */
 @Command(
     name = "tikv-server",
@@ -85,7 +85,7 @@ final class TikvServerCommand implements Callable<Integer> {
           "HTTP status address that the store reports to PD (sets server.advertise-status-addr)")
   private @Nullable String advertiseStatusAddr;
 
-  /** TiKV's scripts may give it; metrics are served here and not sent to a gateway. */
+  /** Accepted for TiKV's scripts and ignored: metrics are scraped, not pushed to a gateway. */
   @Option(names = "--metrics-addr", paramLabel = "ADDR", hidden = true)
   @SuppressWarnings("UnusedVariable")
   private @Nullable String metricsAddr;
@@ -140,7 +140,7 @@ final class TikvServerCommand implements Callable<Integer> {
           spec.commandLine(), "--config-info " + configInfo + ": only json is supported");
     }
     if (configCheck) {
-      TikvConfig.load(config, items(), Machine.here()); // refuses what nobody knows
+      TikvConfig.load(config, items(), Machine.here()); // rejects unknown settings
     }
     List<String> warnings = new ArrayList<>();
     TikvConfig loaded = TikvConfig.load(config, items(), Machine.here(), warnings::add);
@@ -158,7 +158,8 @@ final class TikvServerCommand implements Callable<Integer> {
     if (!loaded.slowLogFile().isEmpty()) {
       Logging.separate(SlowLog.LOGGER, loaded.slowLogFile(), loaded.log());
     }
-    for (String warning : warnings) { // a method reference would be logged as a line of ArrayList
+    for (String warning :
+        warnings) { // with a method reference, the log would name ArrayList as the caller
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));

@@ -3,7 +3,7 @@ package io.rutile.cli;
 import io.rutile.base.release.Build;
 import picocli.CommandLine.IVersionProvider;
 
-/** What {@code --version} prints: the version of this build and of the JVM under it. */
+/** Provides the text of {@code --version}: the build and JVM versions. */
 final class Version implements IVersionProvider {
   @Override
   public String[] getVersion() {

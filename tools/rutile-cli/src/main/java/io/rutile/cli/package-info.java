@@ -1,8 +1,8 @@
 /**
- * The command line: one program, {@code rutile}, with a subcommand for each thing to run.
+ * The {@code rutile} command line and its subcommands.
  *
- * <p>Parses arguments, starts servers, prints for people. Holds no state of its own; the main
- * thread waits for the end, and the JVM's shutdown thread stops what runs.
+ * <p>It parses arguments, starts servers and prints results, and has no state of its own. The main
+ * thread blocks until the process exits, and a shutdown hook stops the servers.
  */
 @NullMarked
 package io.rutile.cli;

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What operators and their tools type: it works, or one line names the cause. */
+/** Tests that common invocations either work or fail with one line that names the cause. */
 class CommandErrorsTest {
   @TempDir Path directory;
 

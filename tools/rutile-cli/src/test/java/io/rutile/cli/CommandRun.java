@@ -5,7 +5,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import picocli.CommandLine;
 
-/** One command: how it ended and what it printed. */
+/** The exit code and output of a command that ran in this JVM. */
 public record CommandRun(int exitCode, String out, String err) {
   public static CommandRun of(String... arguments) {
     return of(Main.commandLine(), arguments);
@@ -18,7 +18,9 @@ public record CommandRun(int exitCode, String out, String err) {
     return new CommandRun(line.execute(arguments), out.toString(), err.toString());
   }
 
-  /** It holds back what does not end a line, which is lost unless somebody flushes. */
+  /**
+   * Buffers like a process's stdout, so an unterminated line is lost unless the command flushes.
+   */
   private static PrintWriter asOfAProcess(StringWriter text) {
     return new PrintWriter(new BufferedWriter(text), true);
   }

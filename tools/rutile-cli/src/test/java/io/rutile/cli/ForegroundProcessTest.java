@@ -29,7 +29,7 @@ class ForegroundProcessTest {
     assertThat(process.waitFor()).isOne();
   }
 
-  /** A server with a part that never stops. */
+  /** A server with a component that never stops. */
   static final class Stuck {
     private Stuck() {}
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the servers print and how they end when they are not to run. */
+/** Tests the output and exit codes of commands that exit without serving. */
 class MainTest {
   @TempDir Path directory;
 

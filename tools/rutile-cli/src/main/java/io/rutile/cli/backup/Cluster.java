@@ -26,9 +26,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The cluster that a command works with, open as long as the command runs. */
+/** The connections to a cluster, open for the duration of a command. */
 final class Cluster implements AutoCloseable {
-  /** Flags that say where it is. */
+  /** The connection flags. */
   static final class Flags {
     @Option(
         names = {"-u", "--pd"},
@@ -85,7 +85,7 @@ final class Cluster implements AutoCloseable {
     this.stores = new BulkClient(channels, pd);
   }
 
-  /** The cluster as the backup and restore coordinators see it. */
+  /** Returns the client that the backup and restore coordinators use. */
   ClusterClient client() {
     return new GrpcClusterClient(channels, pd, pages::send);
   }

@@ -8,7 +8,7 @@ import io.rutile.proto.encryptionpb.EncryptionMethod;
 import java.util.HexFormat;
 import picocli.CommandLine.Option;
 
-/** Flags that say how the files of a backup are encrypted. */
+/** The encryption flags of a backup. */
 final class StorageFlags {
   @Option(
       names = "--crypter.method",
@@ -25,7 +25,7 @@ final class StorageFlags {
       description = "Encryption key of the backup")
   String key = "";
 
-  /** The same for the files of a log, under BR's names. */
+  /** The encryption flags of a log backup, named as in BR. */
   static final class OfLog {
     @Option(
         names = "--log.crypter.method",

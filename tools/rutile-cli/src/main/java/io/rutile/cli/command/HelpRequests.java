@@ -8,7 +8,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Tells a request for help or the version from a value that only looks like one. Picocli reads
+ * Distinguishes a help or version option from a value that only looks like one. Picocli reads
  * {@code -hello} as {@code -h} and ignores the rest, so the command would do nothing and succeed.
  */
 public final class HelpRequests {

@@ -6,14 +6,14 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Gives a command its subcommands, with their flags only where they are needed. */
+/** Registers subcommands, building their flags only when needed. */
 public final class Subcommands {
   private Subcommands() {}
 
   /**
    * @param commands picocli classes
-   * @param isCalled whether the command of that name may run; of others the help of {@code line}
-   *     shows name and description
+   * @param isCalled whether the named command may run; the others get a stub with just the name and
+   *     description, for the help of {@code line}
    */
   public static void add(CommandLine line, List<Class<?>> commands, Predicate<String> isCalled) {
     for (Class<?> command : commands) {

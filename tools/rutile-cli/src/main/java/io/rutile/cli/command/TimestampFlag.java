@@ -5,7 +5,7 @@ import io.rutile.base.error.RutileException;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads a flag that is a TSO timestamp or a time. */
+/** Parses a flag that is a TSO timestamp or a time. */
 public final class TimestampFlag implements ITypeConverter<Long> {
   @Override
   public Long convert(String text) {

@@ -1,4 +1,4 @@
-/** What the launcher and its commands share. */
+/** Utilities shared by the launcher and its commands. */
 @NullMarked
 package io.rutile.cli.command;
 

@@ -32,7 +32,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** What all subcommands share: connecting, decoding arguments, and exit codes. */
+/**
+ * The base of all {@code kv} subcommands. It connects, decodes arguments and maps errors to exit
+ * codes.
+ */
 @Command(mixinStandardHelpOptions = true)
 abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData {
   static final int NOT_FOUND = 3;
@@ -150,7 +153,9 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
     return checkpoint == null ? bulk : bulk.withCheckpoint(checkpoint);
   }
 
-  /** A tuple is no prefix of one whose last string continues with an escaped zero byte. */
+  /**
+   * In tuple format, excludes keys whose last string merely continues with an escaped zero byte.
+   */
   final Range prefixRange(String argument) {
     Bytes prefix = decode(argument);
     return input == Encoding.TUPLE && argument.startsWith("(") && !prefix.isEmpty()

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** Prints how far a bulk operation has come, every two seconds. Owned by the command's thread. */
+/** Prints the progress of a bulk operation every two seconds. Owned by the command's thread. */
 final class Progress implements LongConsumer {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 

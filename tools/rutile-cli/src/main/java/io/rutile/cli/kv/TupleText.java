@@ -56,7 +56,7 @@ final class TupleText {
     return accidental ? escaped(value) : formatKey(value);
   }
 
-  /** Yields nothing if the text would lose something, such as the payload of a NaN. */
+  /** Returns empty if the text would lose information, such as the payload of a NaN. */
   private static Optional<String> asTuple(Bytes bytes) {
     try {
       return Optional.of(Tuple.unpack(bytes).toString()).filter(text -> parse(text).equals(bytes));
@@ -71,7 +71,7 @@ final class TupleText {
   }
 
   /**
-   * @throws IllegalArgumentException if the text begins like a tuple and is none
+   * @throws IllegalArgumentException if the text begins like a tuple but is malformed
    */
   static Bytes parse(String text) {
     if (!text.startsWith("(")) {

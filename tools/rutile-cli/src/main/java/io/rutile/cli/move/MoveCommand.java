@@ -20,9 +20,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile move}: looks at a cluster of TiKV's before and while stores of Rutile take it over.
- * It changes nothing but for {@code --give-back}. Exit codes: 0 nothing is in the way, 1 something
- * is, or PD cannot be asked.
+ * {@code rutile move}: inspects a TiKV cluster before and during its migration to Rutile. Only
+ * {@code --give-back} changes anything. Exits with 1 if there is a blocker or PD is unreachable.
  */
 @Command(
     name = "move",
@@ -30,7 +29,7 @@ import picocli.CommandLine.Spec;
     description =
         "Helps migrate a running cluster from TiKV to Rutile; see docs/move-from-tikv.md.")
 public final class MoveCommand implements Callable<Integer> {
-  /** What to do; one at a time. */
+  /** The mutually exclusive actions. */
   static final class Task {
     @Option(
         names = "--check",

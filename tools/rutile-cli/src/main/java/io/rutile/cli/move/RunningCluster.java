@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** A cluster as its PD, of whatever make, shows it on its pages. Used by one thread. */
+/** A cluster as reported by the HTTP API of its PD, whether TiKV's or Rutile's. Not thread-safe. */
 final class RunningCluster {
   private final PdHttp pd;
   private final JsonNode stores;
@@ -42,9 +42,9 @@ final class RunningCluster {
   }
 
   /**
-   * What keeps stores of Rutile out, with one line for each, and what they need to be told.
+   * Returns what prevents Rutile stores from joining, one line per blocker.
    *
-   * @param advice is given the settings that new stores need
+   * @param advice receives the settings that new stores need
    */
   List<String> obstacles(@Nullable TlsIdentity tls, List<String> advice) {
     List<Store> metas = new ArrayList<>();
@@ -67,7 +67,7 @@ final class RunningCluster {
   }
 
   /**
-   * How many replicas and leaders are on which program's stores, and how long the rest will take.
+   * Reports how many replicas and leaders have moved to Rutile, and the estimated time remaining.
    */
   String progress() {
     long[] regions = new long[2];
@@ -88,7 +88,9 @@ final class RunningCluster {
     return moved + leaving();
   }
 
-  /** PD itself says how far stores are that were told to go. */
+  /**
+   * Returns PD's progress report on the stores being removed, or an empty string if there are none.
+   */
   private String leaving() {
     try {
       JsonNode progress = pd.json("/pd/api/v1/stores/progress?action=removing");

@@ -1,4 +1,4 @@
-/** {@code rutile move}: from TiKV to Rutile while the cluster runs, and back. */
+/** {@code rutile move}: online migration from TiKV to Rutile, and back. */
 @NullMarked
 package io.rutile.cli.move;
 

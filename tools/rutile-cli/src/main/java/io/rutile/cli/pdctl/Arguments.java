@@ -14,9 +14,8 @@ import java.util.Map;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * What follows the words of a verb: plain arguments, and options as {@code --name=value} or {@code
- * --name value}. Whatever the verb does not know is refused, so that no mistake looks like a
- * success.
+ * The arguments of a subcommand: positional ones, and options as {@code --name=value} or {@code
+ * --name value}. Unknown arguments are rejected, so that a mistake never looks like a success.
  */
 final class Arguments {
   private final Verb verb;
@@ -24,7 +23,8 @@ final class Arguments {
   private final Map<String, String> options = new LinkedHashMap<>();
 
   /**
-   * @throws PdCtlException when there are more arguments than the verb takes, or other options
+   * @throws PdCtlException if there are too many arguments, or an option is unknown or lacks its
+   *     value
    */
   Arguments(Verb verb, List<String> words) {
     this.verb = verb;
@@ -137,7 +137,10 @@ final class Arguments {
     return new PdCtlException("usage: " + verb.usage());
   }
 
-  /** A key in the notation that {@code --format} names; {@code encode} has backslash escapes. */
+  /**
+   * Parses a key in the notation that {@code --format} names; {@code encode} uses backslash
+   * escapes.
+   */
   byte[] key(String text, String defaultFormat) {
     String format = option("format", defaultFormat);
     try {

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Verbs about members, health, the cluster as a whole, keyspaces, safe points. */
+/** Subcommands for members, health, keyspaces, safe points, hotspots and the cluster as a whole. */
 final class ClusterVerbs {
   private static final String V1 = "/pd/api/v1";
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
@@ -218,7 +218,7 @@ final class ClusterVerbs {
     return pd.get(V1 + "/hotspot/regions/" + kind + ids("store_id", arguments));
   }
 
-  /** All arguments as values of one query parameter. */
+  /** Returns a query string that repeats {@code parameter} for each argument. */
   private static String ids(String parameter, Arguments arguments) {
     StringBuilder query = new StringBuilder();
     for (String id : arguments.from(0)) {

@@ -3,7 +3,7 @@ package io.rutile.cli.pdctl;
 import io.rutile.base.text.Texts;
 import java.util.Map;
 
-/** Verbs about settings. */
+/** Subcommands for PD's configuration. */
 final class ConfigVerbs {
   private static final String CONFIG = "/pd/api/v1/config";
   private static final String PROPERTY = CONFIG + "/label-property";

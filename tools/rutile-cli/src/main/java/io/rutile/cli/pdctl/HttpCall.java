@@ -14,20 +14,18 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP request on a connection of its own, in version 1.0, so that the answer ends where the
- * connection does. Java's own clients take longer to load than a short command to run.
- *
- * @param status for example 200
- * @param body what came with it
+ * A minimal HTTP/1.0 client, and its response. Each request has its own connection, so the response
+ * ends when the connection closes. The JDK's clients take longer to load than a short command takes
+ * to run.
  */
 record HttpCall(int status, String body) {
   private static final int CONNECT_MILLIS = 3_000;
   private static final int ANSWER_MILLIS = 30_000;
 
   /**
-   * @param allowFollower asks a PD member to answer by itself, even if there is no leader
-   * @param tls what to show and whom to trust, for https
-   * @throws IOException when the server cannot be reached, or its answer is none or is cut off
+   * @param allowFollower asks the PD member to answer locally, even if there is no leader
+   * @param tls the client certificate and trusted CAs, for https
+   * @throws IOException if the server is unreachable, or its response is invalid or truncated
    */
   static HttpCall send(
       String method,
@@ -78,7 +76,7 @@ record HttpCall(int status, String body) {
     SSLContext context = tls == null ? defaultContext() : tls;
     SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, port, true);
     SSLParameters parameters = socket.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm("HTTPS"); // the certificate must be the host's
+    parameters.setEndpointIdentificationAlgorithm("HTTPS"); // verify the host name
     socket.setSSLParameters(parameters);
     return socket;
   }

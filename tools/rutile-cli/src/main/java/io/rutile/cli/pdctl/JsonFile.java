@@ -64,7 +64,9 @@ record JsonFile(Path path, JsonNode root, List<UnknownField> ignored) {
     }
   }
 
-  /** Posts the content to PD. The answer follows a warning for each ignored field. */
+  /**
+   * Posts the content to PD. Returns a warning for each ignored field, followed by the response.
+   */
   String postTo(PdHttp pd, String page) {
     return ignored.stream()
             .map(field -> "Warning: " + path + ": " + field + " is ignored\n")

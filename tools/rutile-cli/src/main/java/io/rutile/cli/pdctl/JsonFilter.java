@@ -11,13 +11,16 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MappingIterator;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The option {@code --jq}: a query of jq over an answer, each result on a line. Stateless. */
+/**
+ * Implements {@code --jq}: runs a jq query on a response and returns one result per line.
+ * Stateless.
+ */
 final class JsonFilter {
   private JsonFilter() {}
 
   /**
-   * @param answer one JSON value or several
-   * @throws PdCtlException when the query is none, or does not fit the answer
+   * @param answer one or more JSON values
+   * @throws PdCtlException if the query is invalid or fails on the input
    */
   static String apply(String query, String answer) {
     Scope scope = Scope.newEmptyScope();

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Verbs about operators. */
+/** Subcommands for operators. */
 final class OperatorVerbs {
   private static final String OPERATORS = "/pd/api/v1/operators";
 

@@ -12,9 +12,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile pd-ctl}: looks at and changes a running PD, by PD's own verbs. Answers are JSON.
- * Exit codes: 0 done, 1 refused or not reachable, 2 wrong usage. Options that are not named here
- * belong to a verb, see {@link Arguments}.
+ * {@code rutile pd-ctl}: inspects and changes a running PD, with the subcommands of PD's own tool.
+ * It prints JSON. The exit code is 0 on success, 1 if the request fails or PD is unreachable, and 2
+ * on a usage error. Options not declared here belong to a subcommand; see {@link Arguments}.
  */
 @Command(
     name = "pd-ctl",

@@ -18,7 +18,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** PD's pages. The first of the given addresses that answers is used. */
+/** A client of PD's HTTP API. It uses the first of the given addresses that responds. */
 public final class PdHttp implements AutoCloseable {
   private static final int OK = 200;
 
@@ -26,9 +26,9 @@ public final class PdHttp implements AutoCloseable {
   private final @Nullable TlsIdentity identity;
 
   /**
-   * @param addresses as {@code https://host:port}, separated by commas; the scheme may be missing
-   * @param tls what to show to PD and whom to trust, null when PD speaks plain text
-   * @throws io.rutile.rpc.tls.TlsException when a file is missing or malformed
+   * @param addresses comma-separated, as {@code https://host:port}; the scheme is optional
+   * @param tls the client certificate and trusted CAs, or null for plaintext
+   * @throws io.rutile.rpc.tls.TlsException if a file is missing or malformed
    */
   public PdHttp(String addresses, @Nullable TlsFiles tls) {
     String scheme = tls == null ? "http://" : "https://";
@@ -41,38 +41,38 @@ public final class PdHttp implements AutoCloseable {
     this.identity = tls == null ? null : TlsIdentity.load(tls);
   }
 
-  /** One part of a path or query. */
+  /** Percent-encodes a path segment or query value. */
   static String encode(Object part) {
     return URLEncoder.encode(String.valueOf(part), StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  /** The page as indented JSON. */
+  /** Sends a GET and returns the response as indented JSON. */
   String get(String path) {
     return indented(send("GET", path, null));
   }
 
-  /** The page as the member itself sees it, so that it works while PD has no leader. */
+  /** Like {@link #get}, but served by the member itself, so it works while PD has no leader. */
   String getFromMember(String path) {
     return indented(exchange("GET", path, null, true));
   }
 
-  /** The page as data. */
+  /** Sends a GET and parses the response. */
   public JsonNode json(String path) {
     return JsonMapper.shared().readTree(send("GET", path, null));
   }
 
   /**
-   * @param body anything that becomes JSON
+   * @param body serialized as JSON
    */
   public String post(String path, Object body) {
     return done(send("POST", path, body));
   }
 
   /**
-   * Sends a request and gives the answer as it is.
+   * Sends a request and returns the raw response body.
    *
-   * @param body anything that becomes JSON, null for none
-   * @throws PdCtlException when PD refuses or cannot be reached
+   * @param body serialized as JSON; null for none
+   * @throws PdCtlException if PD rejects the request or is unreachable
    */
   public String send(String method, String path, @Nullable Object body) {
     return exchange(
@@ -85,7 +85,7 @@ public final class PdHttp implements AutoCloseable {
 
   static String indented(String json) {
     if (json.startsWith("{\n") || json.startsWith("[\n")) {
-      return json.strip(); // PD lays most pages out itself
+      return json.strip(); // PD already indents most responses
     }
     try {
       return IndentedJson.WRITER.writeValueAsString(JsonMapper.shared().readTree(json));
@@ -94,7 +94,7 @@ public final class PdHttp implements AutoCloseable {
     }
   }
 
-  /** PD answers a change with a sentence; here it becomes one line. */
+  /** Formats PD's response to a change, usually a JSON string, as a success message. */
   static String done(String answer) {
     try {
       JsonNode node = JsonMapper.shared().readTree(answer);
@@ -130,7 +130,7 @@ public final class PdHttp implements AutoCloseable {
         return url;
       }
     } catch (URISyntaxException | IllegalArgumentException e) {
-      // Said below, since the whole text explains it better than a position in it.
+      // Reported below: the whole address is more helpful than a position in it.
     }
     throw new PdCtlException("invalid PD address: " + address);
   }

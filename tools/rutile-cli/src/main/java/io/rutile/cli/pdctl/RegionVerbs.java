@@ -3,7 +3,7 @@ package io.rutile.cli.pdctl;
 import java.util.HexFormat;
 import tools.jackson.databind.JsonNode;
 
-/** Verbs about regions. */
+/** Subcommands for regions. */
 final class RegionVerbs {
   private static final String V1 = "/pd/api/v1";
   private static final String REGIONS = V1 + "/regions";

@@ -9,7 +9,7 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Verbs about placement rules and region labels. */
+/** Subcommands for placement rules and region labels. */
 final class RuleVerbs {
   private static final String CONFIG = "/pd/api/v1/config";
   private static final String VERB = "config placement-rules";
@@ -145,7 +145,7 @@ final class RuleVerbs {
       if (!(rule instanceof ObjectNode object)) {
         throw new PdCtlException("invalid placement rule: " + rule);
       }
-      // PD refuses a count that is no number; it must not be taken for 0.
+      // A non-numeric count must not be treated as 0. PD will reject it.
       boolean delete = !rule.has("count") || rule.get("count").asInt(1) <= 0;
       object.put("action", delete ? "del" : "add");
     }

@@ -4,7 +4,7 @@ import io.rutile.rpc.http.PercentEncoding;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Verbs about schedulers. */
+/** Subcommands for schedulers. */
 final class SchedulerVerbs {
   private static final String SCHEDULERS = "/pd/api/v1/schedulers";
   private static final String SETTINGS = "/pd/api/v1/scheduler-config";
@@ -112,7 +112,7 @@ final class SchedulerVerbs {
     return pd.post(SCHEDULERS, body);
   }
 
-  /** As PD takes it: raw bytes, escaped as in a URL. */
+  /** Returns a key in the form that PD expects: percent-encoded raw bytes. */
   private static String key(Arguments arguments, int index) {
     return PercentEncoding.encode(arguments.key(arguments.text(index), "raw"));
   }

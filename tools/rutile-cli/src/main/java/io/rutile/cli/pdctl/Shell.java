@@ -14,7 +14,7 @@ import org.jline.reader.UserInterruptException;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 
-/** Verbs line by line, with history and completion, until {@code exit}. */
+/** The interactive shell of pd-ctl, with history and completion. */
 final class Shell {
   private static final String PROMPT = "» ";
   private static final String HISTORY = ".rutile_pd_ctl_history";
@@ -58,12 +58,15 @@ final class Shell {
     }
   }
 
-  /** If not, as with a read-only home, JLine would print a stack trace after every command. */
+  /**
+   * With an unwritable history file, as in a read-only home, JLine prints a stack trace after every
+   * command.
+   */
   private static boolean isWritable(Path file) {
     return Files.isWritable(Files.exists(file) ? file : file.resolveSibling("."));
   }
 
-  /** Whether to go on. */
+  /** Runs one line. Returns false to exit the shell. */
   private boolean handle(List<String> words, Terminal terminal) {
     if (words.isEmpty()) {
       return true;
@@ -85,7 +88,7 @@ final class Shell {
     return true;
   }
 
-  /** The next word of every verb that begins with the words before the cursor. */
+  /** Suggests the next word of every subcommand that begins with the words before the cursor. */
   private void complete(ParsedLine line, List<Candidate> candidates) {
     List<String> before = line.words().subList(0, line.wordIndex());
     String prefix = before.isEmpty() ? "" : String.join(" ", before) + " ";

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
-/** Verbs about stores. */
+/** Subcommands for stores. */
 final class StoreVerbs {
   private static final String STORE = "/pd/api/v1/store";
   private static final String STORES = "/pd/api/v1/stores";
@@ -115,7 +115,7 @@ final class StoreVerbs {
       String label = arguments.text(i);
       int equals = label.indexOf('=');
       if (equals < 0) {
-        labels.put(label, arguments.text(++i)); // as older releases of PD take it
+        labels.put(label, arguments.text(++i)); // the syntax of older PD releases
       } else {
         labels.put(label.substring(0, equals), label.substring(equals + 1));
       }

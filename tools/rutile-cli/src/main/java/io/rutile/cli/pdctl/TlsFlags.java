@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The flags by which pd-ctl is given certificates; other commands that ask PD have them too. */
+/** The TLS flags of pd-ctl, shared by other commands that connect to PD. */
 public final class TlsFlags {
   @Option(names = "--cacert", paramLabel = "FILE", description = "CA certificate for TLS")
   private @Nullable Path cacert;
@@ -27,9 +27,9 @@ public final class TlsFlags {
   CommandSpec command;
 
   /**
-   * Null when none is given.
+   * Returns null if no TLS flag is given.
    *
-   * @throws ParameterException when some are given, but not all
+   * @throws ParameterException if only some are given
    */
   public @Nullable TlsFiles files() {
     if (cacert == null && cert == null && key == null) {

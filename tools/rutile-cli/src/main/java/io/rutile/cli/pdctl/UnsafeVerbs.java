@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Verbs that accept the loss of data to get on. */
+/** Subcommands for unsafe recovery, which may lose data. */
 final class UnsafeVerbs {
   private static final String FAILED_STORES = "/pd/api/v1/admin/unsafe/remove-failed-stores";
   private static final String TIMEOUT_SECONDS = "300";
@@ -38,7 +38,7 @@ final class UnsafeVerbs {
       }
       body.put("stores", stores);
     }
-    // A path of its own, which an older PD refuses instead of starting a recovery.
+    // A dry run has its own path, so that an older PD rejects it instead of starting a recovery.
     return pd.post(arguments.flag("dry-run") ? FAILED_STORES + "/dry-run" : FAILED_STORES, body);
   }
 }

@@ -6,20 +6,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One thing that pd-ctl can do.
+ * A pd-ctl subcommand.
  *
- * @param words how it is called, for example {@code store weight}
- * @param arguments what follows: {@code <name>} for one argument, {@code <name>...} for any number,
- *     {@code --name=VALUE} or {@code --name} for an option, {@code [...]} around what may be
- *     missing. People read it, and {@link Arguments} holds what is given against it.
- * @param help what it does, for people
- * @param action gives what to print
+ * @param words its name, for example {@code store weight}
+ * @param arguments its syntax: {@code <name>} for one argument, {@code <name>...} for any number,
+ *     {@code --name=VALUE} or {@code --name} for an option, and {@code [...]} around optional
+ *     parts. The help shows it, and {@link Arguments} validates the input against it.
+ * @param help a one-line description
  */
 record Verb(String words, String arguments, String help, Action action) {
   private static final Pattern OPTION = Pattern.compile("--([a-z_-]+)(=[^\\s\\]]+)?");
   private static final Pattern PLACEHOLDER = Pattern.compile("<[^>]*>");
 
-  /** Does it. */
+  /** Runs the subcommand and returns the text to print. */
   @FunctionalInterface
   interface Action {
     String run(PdHttp pd, Arguments arguments);
@@ -29,7 +28,7 @@ record Verb(String words, String arguments, String help, Action action) {
     return arguments.isEmpty() ? words : words + " " + arguments;
   }
 
-  /** The options by name, and whether they have a value. */
+  /** Maps the name of each option to whether it takes a value. */
   Map<String, Boolean> options() {
     Map<String, Boolean> options = new TreeMap<>();
     Matcher found = OPTION.matcher(arguments);
@@ -39,7 +38,7 @@ record Verb(String words, String arguments, String help, Action action) {
     return options;
   }
 
-  /** How many arguments beside options there may be. */
+  /** Returns the maximum number of positional arguments. */
   int maxArguments() {
     String plain = PLACEHOLDER.matcher(OPTION.matcher(arguments).replaceAll("")).replaceAll("X");
     int count = 0;

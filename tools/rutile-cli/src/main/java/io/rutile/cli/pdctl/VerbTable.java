@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** All verbs. The one with the most words that the input begins with is meant. */
+/** The table of all subcommands. The longest name that is a prefix of the input wins. */
 final class VerbTable {
   private final Map<String, Verb> verbs = new TreeMap<>();
 
@@ -41,9 +41,9 @@ final class VerbTable {
   }
 
   /**
-   * Runs a line of words; what to print.
+   * Runs a command line and returns the text to print.
    *
-   * @throws PdCtlException when there is no such verb, it is used wrongly, or PD refuses
+   * @throws PdCtlException if the subcommand is unknown or misused, or PD rejects it
    */
   String run(PdHttp pd, List<String> words) {
     for (int length = words.size(); length > 0; length--) {
@@ -61,7 +61,7 @@ final class VerbTable {
             : "unknown subcommand " + String.join(" ", words) + "; " + advice(words));
   }
 
-  /** The subcommand that the words are closest to, or else where to look. */
+  /** Suggests the closest subcommand, or else points to the help. */
   private String advice(List<String> words) {
     for (int length = words.size(); length > 0; length--) {
       String typed = String.join(" ", words.subList(0, length));
@@ -77,7 +77,7 @@ final class VerbTable {
     return "see pd-ctl help";
   }
 
-  /** The first {@code length} words of each subcommand that has as many. */
+  /** Returns the first {@code length} words of each subcommand that has at least that many. */
   private Set<String> beginnings(int length) {
     return verbs.keySet().stream()
         .map(words -> List.of(words.split(" ")))
@@ -90,7 +90,9 @@ final class VerbTable {
     return verbs.get(String.join(" ", words));
   }
 
-  /** Lines about the verbs that begin with a word; about all when none does. */
+  /**
+   * Returns the help for the subcommands that begin with {@code first}, or for all if none does.
+   */
   String help(String first) {
     List<Verb> wanted =
         verbs.values().stream()

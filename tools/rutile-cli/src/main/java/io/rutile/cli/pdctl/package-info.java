@@ -1,7 +1,7 @@
 /**
- * {@code rutile pd-ctl}: PD's control tool, a thin client of PD's HTTP pages. Verbs are data in a
- * table: words, usage, action; the command line and the shell look up the same table. Runs on the
- * main thread.
+ * {@code rutile pd-ctl}: PD's control tool, a thin client of its HTTP API. The command line and the
+ * shell share one table of subcommands, each with a name, a syntax and an action. Runs on the main
+ * thread.
  */
 @NullMarked
 package io.rutile.cli.pdctl;

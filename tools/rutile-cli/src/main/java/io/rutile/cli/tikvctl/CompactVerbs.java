@@ -17,11 +17,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Compactions of the engine by hand. */
+/** Subcommands for manual compaction. */
 final class CompactVerbs {
   private CompactVerbs() {}
 
-  /** What is to be compacted, and how. */
+  /** The key range and options of a compaction. */
   static final class Range {
     @Option(
         names = {"-d", "--db"},

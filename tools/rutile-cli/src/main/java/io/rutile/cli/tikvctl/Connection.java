@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How a running store and the placement driver are reached. */
+/** The flags for connecting to a running store and to PD. */
 final class Connection {
   @Option(
       names = "--host",
@@ -43,9 +43,9 @@ final class Connection {
   private @Nullable Path key;
 
   /**
-   * Lets {@code work} have connections and closes them.
+   * Runs {@code work} with a channel pool, then closes the pool.
    *
-   * @param otherwise the certificates where no flag gives any, or null for none
+   * @param otherwise supplies the certificates if no flag names any; null means plaintext
    */
   <T> T with(Supplier<@Nullable TlsFiles> otherwise, Function<ChannelPool, T> work) {
     TlsFiles files = given();

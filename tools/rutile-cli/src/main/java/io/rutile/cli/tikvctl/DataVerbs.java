@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Data of the engine as it is. */
+/** Subcommands that inspect raw engine data. */
 final class DataVerbs {
   private DataVerbs() {}
 

@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code diff}: compares what transactions left in two replicas of a region. */
+/** {@code diff}: compares the MVCC data of two replicas of a region. */
 @Command(
     name = "diff",
     mixinStandardHelpOptions = true,
@@ -39,7 +39,7 @@ final class DiffVerb implements Callable<Integer> {
   @ArgGroup(multiplicity = "1")
   Other other = new Other();
 
-  /** The other store. */
+  /** The store to compare with. */
   static final class Other {
     @Option(
         names = "--to-host",
@@ -107,7 +107,7 @@ final class DiffVerb implements Callable<Integer> {
 
   private record Entry(byte[] key, MvccInfo info) {}
 
-  /** The keys of a region in one store, some at a time. */
+  /** A paging cursor over a region's keys in one store. */
   private static final class Keys {
     private final StoreView store;
     private final byte[] end;
@@ -118,7 +118,7 @@ final class DiffVerb implements Callable<Integer> {
     Keys(StoreView store, Region region) {
       this.store = store;
       this.from = DataKeys.of(region.getStartKey().toByteArray());
-      // A running store accepts only data keys as bounds, which the end of all data is not.
+      // A running store accepts only data keys as bounds, and the end of the data range is not one.
       this.end =
           region.getEndKey().isEmpty()
               ? Bytes.EMPTY

@@ -5,18 +5,18 @@ import io.rutile.engine.api.Cf;
 import io.rutile.store.region.DataKeys;
 import java.util.Arrays;
 
-/** What operators give for keys: those of the engine, with the byte 'z' in front. */
+/** Converts the keys that operators pass to tikv-ctl, which are engine keys with the prefix 'z'. */
 final class EngineKeys {
   private EngineKeys() {}
 
-  /** A user's key as regions are bounded by it. */
+  /** Encodes a user key in the format of region boundaries. */
   static byte[] encode(byte[] userKey) {
     return KeyCodec.encode(userKey);
   }
 
-  /** The user's key of an engine's key, with or without 'z' and a timestamp. */
+  /** Decodes an engine key to its user key. The 'z' prefix and the timestamp are optional. */
   static byte[] decode(byte[] key) {
-    // A user's key may start with 'z' too, but the strict encoding tells the forms apart.
+    // A user key may also start with 'z', but the encoding is strict enough to disambiguate.
     boolean prefixed = key.length > 0 && key[0] == DataKeys.PREFIX;
     String reason = "";
     for (int suffix : new int[] {KeyCodec.TIMESTAMP_LENGTH, 0}) {
@@ -32,7 +32,9 @@ final class EngineKeys {
   }
 
   /**
-   * @param what the option, for the message
+   * Unescapes a key that must have the data prefix.
+   *
+   * @param what the option's name, for the error message
    */
   static byte[] required(String what, String text) {
     byte[] key = KeyText.unescape(text);

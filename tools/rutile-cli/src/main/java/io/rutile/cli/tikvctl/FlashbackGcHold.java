@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The service safe point that keeps GC from a flashback's version. A run checks it before each
+ * The service safe point that protects a flashback's version from GC. A run checks it before each
  * region, but renews it only once a minute, since that is a replicated write in PD.
  *
  * <p>Owned by: the command's thread.
@@ -25,7 +25,7 @@ final class FlashbackGcHold {
     this.clock = clock;
   }
 
-  /** Returns the safe point. If it is above the version, it is too late, and nothing is held. */
+  /** Returns the safe point. If it is already above the version, nothing is held. */
   long tryHold(long version) {
     long now = clock.monotonicNanos();
     Long renewed = renewedNanosByVersion.get(version);

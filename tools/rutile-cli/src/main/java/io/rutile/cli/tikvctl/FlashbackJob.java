@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cluster's one unfinished flashback, stored in PD as lines of text.
  *
- * @param flags those that selected the regions
- * @param ranges the encoded keys that they selected when the flashback began
+ * @param flags the flags that selected the regions
+ * @param ranges the encoded key ranges that were selected when the flashback began
  * @param commitTs 0 until all ranges are closed
  */
 record FlashbackJob(
@@ -26,21 +26,21 @@ record FlashbackJob(
     return Optional.ofNullable(new PdTaskBoard(pd).get(KEY).get(KEY)).map(FlashbackJob::decode);
   }
 
-  /** From then on, an open region is one that is done. */
+  /** Whether all ranges have been closed. From then on, an open region is a finished one. */
   boolean isPrepared() {
     return commitTs != 0;
   }
 
-  /** The subcommand that resumes it. */
+  /** Returns the command that resumes this job. */
   String command() {
     return ("flashback -v " + version + " " + flags).strip();
   }
 
   /**
-   * @param previous what PD must still have; null for nothing
+   * @param previous the job that PD must currently hold, or null for none
    */
   FlashbackJob save(PdClient pd, @Nullable FlashbackJob previous) {
-    // A transaction whose answer was lost is sent again, and then fails its own condition.
+    // If the response is lost, the transaction is resent and then fails its own condition.
     if (!commit(pd, previous, new TaskBoard.Put(KEY, encode()))
         && !load(pd).equals(Optional.of(this))) {
       throw new TikvCtlException("another flashback is running");

@@ -23,8 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Resolves the locks in a flashback's ranges by their primaries, and aborts the transactions that
- * are still running. Stores roll back every lock that is left, even of a committed transaction.
+ * Resolves the locks in a flashback's ranges through their primaries, and aborts transactions that
+ * are still running. Otherwise the stores would roll back every remaining lock, even those of
+ * committed transactions.
  */
 final class FlashbackLocks {
   private static final int PAGE_LOCKS = 256;

@@ -33,13 +33,13 @@ import java.util.function.Supplier;
  * <p>An interrupted run leaves regions closed. Its {@link FlashbackJob} and its service safe point
  * outlive it, so the same command resumes it as the same transaction, on the same keys.
  *
- * @param flags those that select the regions
- * @param out takes the lines for the user
+ * @param flags the flags that select the regions
+ * @param out receives progress messages
  */
 record FlashbackRun(
     Leaders leaders, FlashbackGcHold gc, long version, String flags, Consumer<String> out) {
   /**
-   * @param selection the ranges of encoded keys, unless a flashback is resumed
+   * @param selection supplies the encoded key ranges; unused when resuming
    */
   void run(Supplier<List<KeyRange>> selection) {
     if (Long.compareUnsigned(version, timestamp()) >= 0) {
@@ -88,7 +88,7 @@ record FlashbackRun(
     return true;
   }
 
-  /** Locks are resolved only here: once a region is closed, its transactions cannot be. */
+  /** Resolves locks up front, since they cannot be resolved once a region is closed. */
   private FlashbackJob begin(List<KeyRange> ranges) {
     requireApiV1(ranges.getFirst().start());
     holdGc();
@@ -139,7 +139,10 @@ record FlashbackRun(
     return closed;
   }
 
-  /** The region's error for a current read that no lock can block; the default one for none. */
+  /**
+   * Sends a read that no lock can block. Returns its region error, or the default instance if there
+   * is none.
+   */
   private Error probe(DebugClient store, Slice slice) {
     ScanRequest request =
         ScanRequest.newBuilder()

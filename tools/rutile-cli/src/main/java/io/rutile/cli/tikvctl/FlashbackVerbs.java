@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Verbs that bring data back to what it was. */
+/** Subcommands that restore data to an earlier version. */
 final class FlashbackVerbs {
   private FlashbackVerbs() {}
 
@@ -138,8 +138,8 @@ final class FlashbackVerbs {
   }
 
   /**
-   * {@code reset-to-version}: TiKV's works on one store, past replication, and has to be run on
-   * all. Here it is a flashback of everything, which keeps the replicas equal.
+   * {@code reset-to-version}. TiKV's version bypasses replication and must be run on every store.
+   * This one flashes back the whole cluster, which keeps the replicas consistent.
    */
   @Command(
       name = "reset-to-version",

@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParentCommand;
 
-/** What the store is, and whether it is sound. */
+/** Subcommands that print a store's identity and check its integrity. */
 final class IdentityVerbs {
   private IdentityVerbs() {}
 

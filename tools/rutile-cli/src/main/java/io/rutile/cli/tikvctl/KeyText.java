@@ -6,9 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * Keys and values as tikv-ctl writes them: ASCII as it is, {@code \n \r \t \" \\}, all other bytes
- * as three octal digits. Input may also have Go's other escapes, such as {@code \xHH}, and
- * unescaped bytes.
+ * The escaped notation of keys and values in tikv-ctl: printable ASCII as is, {@code \n \r \t \"
+ * \\}, and three octal digits for any other byte. Input may also contain Go's other escapes, such
+ * as {@code \xHH}, and unescaped bytes.
  */
 public final class KeyText {
   private KeyText() {}
@@ -35,7 +35,7 @@ public final class KeyText {
   }
 
   /**
-   * @throws TikvCtlException when it is no hex
+   * @throws TikvCtlException if the text is not valid hexadecimal
    */
   public static byte[] ofHex(String hex) {
     try {
@@ -46,7 +46,7 @@ public final class KeyText {
   }
 
   /**
-   * @throws TikvCtlException when an escape is none
+   * @throws TikvCtlException if an escape sequence is invalid
    */
   public static byte[] unescape(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);

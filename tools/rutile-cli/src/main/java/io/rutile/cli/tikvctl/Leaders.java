@@ -14,20 +14,23 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Calls the leaders of a range of encoded keys, through splits, merges and failovers. */
+/**
+ * Calls the leader of each region in a range of encoded keys, retrying across splits, merges and
+ * failovers.
+ */
 record Leaders(PdClient pd, ChannelPool channels) {
-  /** Longer than a region needs for a new leader. */
+  /** Longer than a leader election takes. */
   static final Duration PATIENCE = Duration.ofSeconds(25);
 
   /** The work on one region. It must be idempotent. */
   @FunctionalInterface
   interface Call {
-    /** Returns why it has to be retried; empty on success. */
+    /** Returns the reason to retry, or empty on success. */
     Optional<String> send(DebugClient store, Slice slice);
   }
 
   /**
-   * @throws TikvCtlException if a region keeps refusing
+   * @throws TikvCtlException if a region keeps rejecting the call
    */
   void forEach(KeyRange range, Call call) {
     Optional<String> refusal = walk().run(range.start(), range.end(), slice -> send(slice, call));
@@ -52,12 +55,12 @@ record Leaders(PdClient pd, ChannelPool channels) {
         PATIENCE);
   }
 
-  /** The slice's start as a user key; empty for that of its region. */
+  /** The slice's start as a user key, or empty if it is the region's start. */
   static ByteString startKey(Slice slice) {
     return userKey(slice.start(), slice.region().getStartKey());
   }
 
-  /** The slice's end as a user key; empty for that of its region. */
+  /** The slice's end as a user key, or empty if it is the region's end. */
   static ByteString endKey(Slice slice) {
     return userKey(slice.end(), slice.region().getEndKey());
   }

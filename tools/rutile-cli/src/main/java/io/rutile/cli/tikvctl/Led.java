@@ -11,15 +11,15 @@ import io.rutile.rpc.channel.ChannelPool;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a region is led.
+ * The location of a region's leader.
  *
- * @param context what requests to the leader carry
+ * @param context the context for requests to it
  */
 record Led(long clusterId, Store leaderStore, Context context) {
   /**
-   * Asks PD; null when the region has no leader.
+   * Looks up the leader in PD. Returns null if the region has none.
    *
-   * @throws TikvCtlException when there is no such region
+   * @throws TikvCtlException if the region does not exist
    */
   static @Nullable Led find(PdClient pd, long region) {
     RegionInfo info = region(pd, region);
@@ -34,7 +34,7 @@ record Led(long clusterId, Store leaderStore, Context context) {
   }
 
   /**
-   * @throws TikvCtlException when there is no such region
+   * @throws TikvCtlException if the region does not exist
    */
   static RegionInfo region(PdClient pd, long id) {
     return pd.getRegionById(id)

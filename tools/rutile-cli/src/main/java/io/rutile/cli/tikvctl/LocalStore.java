@@ -34,7 +34,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A store's engine and log, opened while the store does not run. Used by one thread. */
+/** The engine and Raft log of a stopped store. Not thread-safe. */
 final class LocalStore implements StoreView {
   private final KvEngine engine;
   private final RaftLog log;
@@ -45,7 +45,7 @@ final class LocalStore implements StoreView {
   }
 
   /**
-   * @throws TikvCtlException when there is no store in the configured directory, or it runs
+   * @throws TikvCtlException if the configured directory holds no store, or the store is running
    */
   static LocalStore open(TikvConfig config) {
     String directory = config.storage().dataDir();
@@ -103,7 +103,7 @@ final class LocalStore implements StoreView {
     return records().ident().getApiVersion();
   }
 
-  /** Those that left as well. */
+  /** Includes tombstones. */
   @Override
   public List<Long> regions() {
     return records().regions().stream().map(state -> state.getRegion().getId()).toList();

@@ -18,11 +18,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Locks, writes and values of transactions, key by key. Keys are those of the engine. */
+/** Subcommands that print the MVCC locks, writes and values of engine keys. */
 final class MvccVerbs {
   private MvccVerbs() {}
 
-  /** What of a key is wanted. */
+  /** The flags that select which records to print. */
   static final class Wanted {
     @Option(
         names = "--show-cf",
@@ -142,7 +142,7 @@ final class MvccVerbs {
     }
   }
 
-  /** What is wanted of a key, one line for each record. */
+  /** Formats the selected records of a key, one per line. */
   private static List<String> lines(MvccInfo info, Wanted wanted) {
     List<String> lines = new ArrayList<>();
     if (info.hasLock() && wanted.shows(Cf.LOCK) && wanted.commitTs == null) {

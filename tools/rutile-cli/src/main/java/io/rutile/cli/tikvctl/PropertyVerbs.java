@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Verbs that say how much there is, and how far a region's reads may go. */
+/** Subcommands that print MVCC properties and a region's read progress. */
 final class PropertyVerbs {
   private PropertyVerbs() {}
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code raft}: records and logs of regions. */
+/** {@code raft}: prints region metadata and Raft logs. */
 @Command(
     name = "raft",
     mixinStandardHelpOptions = true,
@@ -120,7 +120,7 @@ final class RaftVerbs {
           : command.toString().stripTrailing();
     }
 
-    /** The command of a normal entry, null when it is none. */
+    /** Returns the command in a normal entry, or null if the entry holds none. */
     private static @Nullable RaftCmdRequest command(Entry entry) {
       if (entry.getEntryType() != EntryType.EntryNormal) {
         return null;

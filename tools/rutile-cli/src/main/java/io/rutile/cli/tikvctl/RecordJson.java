@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Records of regions in tikv-ctl's JSON; keys in upper-case hex. */
+/** Formats region metadata as tikv-ctl's JSON, with keys in upper-case hex. */
 final class RecordJson {
 
   private RecordJson() {}

@@ -25,9 +25,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /**
- * {@code recover-mvcc}: removes records whose value is gone, and locks of transactions that are
- * over, as are left when data files were lost. What it removes nobody can read; what can be read
- * stays. Values to which nothing refers stay too, since they may be raw keys.
+ * {@code recover-mvcc}: repairs MVCC data after SST files were lost. It removes records whose value
+ * is missing and locks of finished transactions, so no readable data is lost. Unreferenced values
+ * are kept, since they may be RawKV data.
  */
 @Command(
     name = "recover-mvcc",

@@ -29,7 +29,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A running store, asked over its port. Its connections belong to the caller. */
+/** A running store, accessed over gRPC. The caller owns the connections. */
 final class RemoteStore implements StoreView {
   private final DebugClient store;
 
@@ -167,6 +167,6 @@ final class RemoteStore implements StoreView {
 
   @Override
   public void close() {
-    // Nothing of its own.
+    // The caller closes the channels.
   }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** What only a running store can be asked for. */
+/** Subcommands that need a running store. */
 final class RunningVerbs {
   private RunningVerbs() {}
 

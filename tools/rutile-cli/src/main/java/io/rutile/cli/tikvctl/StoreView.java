@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store as the verbs see it that work on a running one as well as on the files of one that does
- * not run. Keys are those of the engine. Used by one thread.
+ * A view of a running or stopped store, for subcommands that work on both. Keys are engine keys.
+ * Not thread-safe.
  */
 interface StoreView extends AutoCloseable {
   long clusterId();
@@ -24,18 +24,18 @@ interface StoreView extends AutoCloseable {
 
   APIVersion apiVersion();
 
-  /** Ids of the regions that have a peer here. */
+  /** Returns the IDs of the regions that have a peer on this store. */
   List<Long> regions();
 
   /**
-   * @throws TikvCtlException when nothing is known of the region
+   * @throws TikvCtlException if the store has no record of the region
    */
   RegionRecords region(long id);
 
   /**
-   * What the store's peer takes the region for, its bounds above all.
+   * Returns the region's metadata according to this store's peer.
    *
-   * @throws TikvCtlException when there is no peer and was none
+   * @throws TikvCtlException if the store has neither a peer nor a tombstone for it
    */
   default Region meta(long id) {
     RegionLocalState state = region(id).local();
@@ -45,22 +45,22 @@ interface StoreView extends AutoCloseable {
     return state.getRegion();
   }
 
-  /** Approximate bytes of a region's data in one family. */
+  /** Returns the approximate size in bytes of a region's data in one CF. */
   long size(long regionId, Cf cf);
 
   byte @Nullable [] get(Cf cf, byte[] key);
 
-  /** An entry of a region's log, null when the log does not hold it. */
+  /** Returns an entry of a region's Raft log, or null if it is not in the log. */
   @Nullable Entry entry(long regionId, long index);
 
-  /** How many rows and versions a range has, its bounds being such as regions have. */
+  /** Returns the MVCC properties of a range whose bounds are encoded like region boundaries. */
   Map<String, String> properties(byte[] start, byte[] end);
 
   /**
-   * Shows what transactions left under the keys of [from, to).
+   * Visits the MVCC records of the keys in [from, to).
    *
-   * @param to empty for the end of all data
-   * @param limit most keys, 0 for all
+   * @param to empty for no upper bound
+   * @param limit the maximum number of keys, or 0 for no limit
    */
   void scan(byte[] from, byte[] to, long limit, BiConsumer<byte[], MvccInfo> visitor);
 

@@ -16,11 +16,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Verbs that change what Raft has agreed on. */
+/** Subcommands that edit the Raft state of a stopped store, bypassing consensus. */
 final class SurgeryVerbs {
   private SurgeryVerbs() {}
 
-  /** Which regions; one of both must be said. */
+  /** The region selection. Exactly one of the two flags is required. */
   static final class Regions {
     @Option(
         names = {"-r", "--regions"},
@@ -32,7 +32,7 @@ final class SurgeryVerbs {
     @Option(names = "--all-regions", description = "Recover all regions of the store")
     boolean all;
 
-    /** Null for all. */
+    /** Returns null for all regions. */
     @Nullable Set<Long> chosen() {
       return all ? null : ids;
     }
@@ -151,7 +151,7 @@ final class SurgeryVerbs {
     @ArgGroup(multiplicity = "1")
     Proof proof = new Proof();
 
-    /** Why they may go. */
+    /** Either PD confirms that the peers were removed, or the check is skipped. */
     static final class Proof {
       @Option(
           names = {"-p", "--pd"},

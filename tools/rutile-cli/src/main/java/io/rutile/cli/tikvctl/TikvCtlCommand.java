@@ -27,9 +27,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile tikv-ctl}: looks into a store and works on it, on the files of one that does not
- * run ({@code --data-dir}) or over the port of one that does ({@code --host}). Exit codes: 0 done,
- * 1 refused or damaged, 2 wrong usage.
+ * {@code rutile tikv-ctl}: inspects and repairs a stopped store ({@code --data-dir}) or a running
+ * one ({@code --host}). The exit code is 0 on success, 1 on failure or corruption, and 2 on a usage
+ * error.
  */
 @Command(
     name = "tikv-ctl",
@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
     description = "Inspects and repairs a running or stopped store.",
     synopsisSubcommandLabel = "COMMAND")
 public final class TikvCtlCommand implements Callable<Integer> {
-  /** Its subcommands, in the order of its help. */
+  /** The subcommands, in the order that the help lists them. */
   public static final List<Class<?>> VERBS =
       List.of(
           RaftVerbs.class,
@@ -151,12 +151,15 @@ public final class TikvCtlCommand implements Callable<Integer> {
     return TikvConfig.load(config, items, Machine.here());
   }
 
-  /** The same for verbs that a running store serves too, where one is named. */
+  /**
+   * Runs {@code work} on the running store if {@code --host} is given, and otherwise on the stopped
+   * one.
+   */
   int withView(Consumer<? super StoreView> work) {
     return connection.host == null ? withStore(work) : withRunning(work);
   }
 
-  /** Lets {@code work} have the running store. */
+  /** Runs {@code work} on the store at {@code --host}. */
   int withRunning(Consumer<? super RemoteStore> work) {
     String host = connection.host;
     if (host == null) {
@@ -174,7 +177,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
         () -> config == null ? null : configured().security().tls().orElse(null), work);
   }
 
-  /** Opens the store, lets {@code work} have it, and closes it. */
+  /** Opens the stopped store, runs {@code work} on it, and closes it. */
   int withStore(Consumer<? super LocalStore> work) {
     try (LocalStore store = LocalStore.open(loaded())) {
       work.accept(store);
@@ -182,7 +185,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Lets {@code work} ask the placement driver. */
+  /** Runs {@code work} with a client of the PD at {@code endpoints}. */
   <T> T withPd(List<String> endpoints, Function<PdClient, T> work) {
     PdEndpoints.requireReachable(endpoints);
     return withChannels(channels -> {
@@ -192,7 +195,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
     });
   }
 
-  /** Lets {@code work} ask the placement driver that {@code --pd} names. */
+  /** Runs {@code work} with a client of the PD at {@code --pd}. */
   <T> T withPd(Function<PdClient, T> work) {
     if (connection.pd == null) {
       throw new ParameterException(spec.commandLine(), "--pd is required");

@@ -3,7 +3,7 @@ package io.rutile.cli.tikvctl;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** What was asked for cannot be done; the message says why. */
+/** Thrown when a tikv-ctl subcommand cannot be carried out. */
 public final class TikvCtlException extends RutileException {
   TikvCtlException(String message) {
     super("KV:Ctl:Refused", ErrorCategory.CALLER, message);

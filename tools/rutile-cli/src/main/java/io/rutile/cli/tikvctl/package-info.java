@@ -1,6 +1,7 @@
 /**
- * {@code rutile tikv-ctl}: looks into a store that does not run, and repairs it. It opens the data
- * directory as a store does, so it refuses one that a store has open. Runs on the main thread.
+ * {@code rutile tikv-ctl}: inspects and repairs a running or stopped store. In local mode it opens
+ * the data directory as a store would, so it fails if the store is running. Runs on the main
+ * thread.
  */
 @NullMarked
 package io.rutile.cli.tikvctl;

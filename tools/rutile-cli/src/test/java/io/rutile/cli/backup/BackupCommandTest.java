@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups by command, of a cluster under load, and back into empty ones. */
+/** Backs up a cluster under load and restores it into empty ones, through the commands. */
 class BackupCommandTest {
   private static final int ACCOUNTS = 40;
   private static final int START = 100;
@@ -83,7 +83,7 @@ class BackupCommandTest {
     return Bytes.of("account-" + (char) ('A' + number));
   }
 
-  /** Every third one is so long that it stands apart from its record. */
+  /** Every third value is too long to be inlined in its write record. */
   private static Bytes balance(int amount) {
     return Bytes.of(amount + (amount % 3 == 0 ? " ".repeat(300) : ""));
   }
@@ -128,7 +128,7 @@ class BackupCommandTest {
     return run;
   }
 
-  /** One that the command makes. */
+  /** Returns a path that does not exist yet; the command creates it. */
   private static String folder(String name) {
     return directory.resolve(name).toString();
   }
@@ -207,7 +207,7 @@ class BackupCommandTest {
         .contains("already contains a backup");
   }
 
-  /** The log begins before the backup, and goes on after the moment that is wanted. */
+  /** The log starts before the backup and continues past the restore point. */
   @Test
   void aLogBringsABackupUpToAMoment() throws Exception {
     String log = folder("log");

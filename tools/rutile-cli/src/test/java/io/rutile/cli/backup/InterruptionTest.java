@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups and restores that end half-way; the same command again goes on with them. */
+/** Tests that rerunning the command resumes an interrupted backup or restore. */
 class InterruptionTest {
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
@@ -65,9 +65,9 @@ class InterruptionTest {
   }
 
   /**
-   * One of two regions has a lock that the backup has to wait for; then it ends.
+   * Interrupts a backup while it waits for a lock in the second of two regions.
    *
-   * @param killed gets the place as a dead process would have left it
+   * @param killed receives a copy of the directory as a killed process would have left it
    */
   private void halfBackup(OneNode source, Path place, Path killed) throws Exception {
     long lock = source.lock(Bytes.of("z").toByteArray());
@@ -92,7 +92,9 @@ class InterruptionTest {
     }
   }
 
-  /** Releases wrote that named every file twice, in its range and in the list of the whole. */
+  /**
+   * Earlier releases listed every file twice in a checkpoint: in its range and at the top level.
+   */
   private static void nameFilesTwice(Path place) throws IOException {
     BackupMeta.Builder progress = read(place, "checkpoints/backup").toBuilder();
     progress.addAllFiles(files(progress.build()));

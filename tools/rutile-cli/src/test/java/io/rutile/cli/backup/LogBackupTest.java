@@ -52,7 +52,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log of changes as BR and TiDB look at it: in the placement driver, the storage, the store. */
+/**
+ * Tests the state of a log backup that BR and TiDB read from PD, external storage and the store.
+ */
 class LogBackupTest {
   private static final Duration PATIENCE = Duration.ofMinutes(5);
   private static final String ROOT = "/tidb/br-stream";
@@ -252,7 +254,10 @@ class LogBackupTest {
     }
   }
 
-  /** Whether a file of records is described that has this version, and its object is there. */
+  /**
+   * Whether the log's metadata lists a file that covers this version. Also asserts that the data
+   * files exist.
+   */
   private boolean isDescribed(String key, long commitTs) throws IOException {
     byte[] version = KeyCodec.encode(key.getBytes(StandardCharsets.UTF_8), commitTs);
     List<Path> descriptions;

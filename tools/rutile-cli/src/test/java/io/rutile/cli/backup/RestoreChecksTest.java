@@ -57,8 +57,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A restore is right or refused. The tests share two clusters, and each uses the keys with its own
- * prefix.
+ * Tests that a restore is either correct or refused. The tests share two clusters, and each uses
+ * its own key prefix.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RestoreChecksTest {
@@ -151,7 +151,7 @@ class RestoreChecksTest {
     return BackupMeta.parseFrom(Files.readAllBytes(backup.resolve("backupmeta")));
   }
 
-  /** Leaves what a restore of the first releases left when it had restored these ranges. */
+  /** Writes the checkpoint that the first releases left after restoring these ranges. */
   private static void leaveOldProgress(Path backup, List<File> done) throws IOException {
     MetaFile.Builder progress = MetaFile.newBuilder().addRawRanges(RawRange.getDefaultInstance());
     done.forEach(file -> progress.addBackupRangesBuilder().setStartKey(file.getStartKey()));

@@ -6,7 +6,7 @@ import io.rutile.cli.CommandRun;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Mistakes on the command line are reported without its secrets. None gets as far as a server. */
+/** Tests that command-line errors do not leak secrets. No case reaches a server. */
 class SecretsTest {
   private static final String KEY = "5ec2e7".repeat(5) + "00";
   private static final String URL =

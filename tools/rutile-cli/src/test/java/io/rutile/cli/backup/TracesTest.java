@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** What backups and restores ask of a cluster while they run, and that nothing of it stays. */
+/** Tests that backups and restores clean up the cluster state that they set while running. */
 class TracesTest {
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  /** What holds when a tool is killed holds no longer than this. */
+  /** The longest that state left by a killed tool may last. */
   private static final Duration LONGEST = Duration.ofMinutes(5);
 
   private static final byte[] ROW = "a".getBytes(StandardCharsets.UTF_8);
@@ -48,7 +48,7 @@ class TracesTest {
         });
   }
 
-  /** The tool in a process of its own, which can be killed. */
+  /** Starts the tool in a child process, so that it can be killed. */
   private Process start(OneNode cluster, String command, Path place) throws Exception {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -97,7 +97,7 @@ class TracesTest {
         .getMode();
   }
 
-  /** While imports are refused, a restore waits. */
+  /** A restore blocks while imports are suspended. */
   private static void suspendImports(OneNode cluster, boolean on) {
     SuspendImportRPCResponse unused =
         ImportSSTGrpc.newBlockingStub(cluster.channel())
@@ -114,7 +114,7 @@ class TracesTest {
     assertThat(run.exitCode()).isZero();
   }
 
-  /** Has a backup begin that cannot end, since a lock is in its way, and kills it. */
+  /** Starts a backup that blocks on a lock, and kills it. */
   private long killBackup(OneNode source, Path place) throws Exception {
     put(source);
     long lock = source.lock(LOCKED);

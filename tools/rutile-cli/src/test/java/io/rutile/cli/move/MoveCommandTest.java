@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the command says of pages as PD and TiKV show them. */
+/** Runs the command against canned HTTP responses of PD and TiKV. */
 class MoveCommandTest {
   private static final String SETTINGS =
       """
@@ -108,7 +108,7 @@ class MoveCommandTest {
 
   @Test
   void aPdThatDoesNotAnswerIsAnErrorInWords() throws Exception {
-    // A port that is held and where nobody listens: a free one may be somebody else's by now.
+    // Bind without listening: a released port could be taken by another process.
     try (Socket held = new Socket()) {
       held.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       String silent = "127.0.0.1:" + held.getLocalPort();

@@ -44,7 +44,7 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** pd-ctl against a member in this process, by the command line and by the shell. */
+/** Runs pd-ctl against an in-process PD member, from the command line and the shell. */
 class PdCtlTest {
   @TempDir static Path directory;
   private static PdServer pd;
@@ -117,7 +117,7 @@ class PdCtlTest {
     assertThat(json("hot buckets 2 3").isEmpty()).isTrue();
     assertThat(json("hot history 0 9999999999999 store_id 1").has("history_hot_region")).isTrue();
     assertThat(json("store addr 127.0.0.1:20160").get("store").get("id").asInt()).isEqualTo(1);
-    // It sends no heartbeats, so it counts as disconnected after some seconds.
+    // The store sends no heartbeats, so it becomes disconnected after a few seconds.
     assertThat(json("store check disconnected").get("count").asInt())
         .isEqualTo(1 - json("store check up").get("count").asInt());
     assertThat(json("region scan").get("count").asInt()).isEqualTo(1);
@@ -178,7 +178,7 @@ class PdCtlTest {
     assertThatThrownBy(() -> run(balance + " batch 6")).hasMessageContaining("usage:");
   }
 
-  /** Options of verbs pass the launcher, wherever they stand and with or without {@code =}. */
+  /** Subcommand options pass through picocli in any position, with or without {@code =}. */
   @Test
   void takesOptionsOfVerbsOnTheCommandLine() {
     Path file = directory.resolve("all.json");

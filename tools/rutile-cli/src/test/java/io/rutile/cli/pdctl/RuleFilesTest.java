@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Files of placement rules, as editors save them and as people mistype them. */
+/** Tests placement rule files in various encodings and with common mistakes. */
 class RuleFilesTest {
   private static final String RULES =
       """

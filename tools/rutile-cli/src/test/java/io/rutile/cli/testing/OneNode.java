@@ -70,7 +70,9 @@ public final class OneNode implements AutoCloseable {
   public static final ClientOptions PATIENT =
       ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(PATIENCE);
 
-  /** A new cluster is split at once where the raw keys and rows of the first keyspace lie. */
+  /**
+   * A new cluster is pre-split at the bounds of the first keyspace's raw and transactional keys.
+   */
   private static final int FIRST_REGIONS = 5;
 
   /** The errors that would have ended a store's process. */
@@ -89,7 +91,7 @@ public final class OneNode implements AutoCloseable {
     this.store = StoreNode.start(config, (reason, cause) -> fatal.add(reason + ": " + cause));
   }
 
-  /** Starts a store with {@code items} on top of the settings of a {@link LocalStore}. */
+  /** Starts a store with {@code items} overriding the settings of a {@link LocalStore}. */
   public static OneNode start(Path directory, Map<String, String> items) {
     return start(
         PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0), directory, items);
@@ -110,13 +112,13 @@ public final class OneNode implements AutoCloseable {
     return new LiveConfig(store.config(), null, level -> {});
   }
 
-  /** Repeats {@code work} after conflicts, and after timeouts on a busy machine. */
+  /** Retries {@code work} after conflicts, and after timeouts on a busy machine. */
   public static <T> T patiently(Supplier<T> work) {
     while (true) {
       try {
         return work.get();
       } catch (ConflictException | UnavailableException | UndeterminedException e) {
-        // The work is repeated.
+        // Retry.
       } catch (PdException e) {
         if (e.category() != ErrorCategory.RETRY_LATER) {
           throw e;
@@ -182,7 +184,7 @@ public final class OneNode implements AutoCloseable {
     return router.send(key.toByteArray(), rpc, request, router.backoff(PATIENCE)).join();
   }
 
-  /** Delivers a request with the context that it already has, as a late message arrives. */
+  /** Sends a request with its existing context, to simulate a delayed message. */
   public <Q extends MessageLite, A> A resend(Rpc<Q, A> rpc, Q request) {
     A response =
         ClientCalls.blockingUnaryCall(channel(), rpc.method(), CallOptions.DEFAULT, request);
@@ -190,7 +192,7 @@ public final class OneNode implements AutoCloseable {
     return response;
   }
 
-  /** The locks in the region of a key whose keys start with it. */
+  /** Returns the locks whose keys start with {@code prefix}, in the region that contains it. */
   public List<LockInfo> locks(Bytes prefix) {
     ScanLockRequest.Builder request =
         ScanLockRequest.newBuilder().setMaxVersion(PdClient.await(pdClient().tso()));
@@ -204,7 +206,7 @@ public final class OneNode implements AutoCloseable {
     Stream.of(keys).forEach(key -> split(key, false));
   }
 
-  /** Splits at these bytes as they are, which need not be the bounds of transactional keys. */
+  /** Splits at these exact bytes, which need not be valid encoded keys. */
   public void splitAtRaw(String... keys) {
     Stream.of(keys).forEach(key -> split(key, true));
   }
@@ -299,7 +301,7 @@ public final class OneNode implements AutoCloseable {
     pd.close();
   }
 
-  /** The store's RPCs, and raw keys in API V1. */
+  /** A low-level client for the store's RPCs and for RawKV in API V1. */
   public final class Client implements AutoCloseable {
     public final ChannelPool channels;
     public final GrpcPdClient pdClient;

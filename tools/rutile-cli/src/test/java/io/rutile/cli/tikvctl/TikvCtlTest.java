@@ -43,7 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** tikv-ctl on a directory with one region of three peers, two of them lost. */
+/** Runs tikv-ctl on a data directory with one region that has lost two of its three peers. */
 class TikvCtlTest {
   private static final byte[] VALUE = "value".getBytes(StandardCharsets.UTF_8);
   private static final String KEY = KeyText.escape(KeyCodec.dataKey(KeyCodec.encode(VALUE)));
@@ -165,8 +165,8 @@ class TikvCtlTest {
     byte[] key = KeyCodec.dataKey(KeyCodec.encode(VALUE));
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
         WriteBatch batch = engine.newWriteBatch()) {
-      put(batch, key, 30, new Write(WriteType.PUT, 25, null)); // has no value
-      put(batch, key, 50, new Write(WriteType.PUT, 45, new byte[0])); // an empty one
+      put(batch, key, 30, new Write(WriteType.PUT, 25, null)); // its value is missing
+      put(batch, key, 50, new Write(WriteType.PUT, 45, new byte[0])); // its value is empty
       put(batch, key, 60, new Write(WriteType.DELETE, 55, null));
       batch.put(Cf.LOCK, key, Lock.builder(LockType.DELETE, VALUE, 55).build().encode());
       engine.write(batch, true);
@@ -289,7 +289,7 @@ class TikvCtlTest {
     Random random = new Random(seed);
     byte[] user = new byte[1 + random.nextInt(20)];
     random.nextBytes(user);
-    user[0] = 'z'; // like the prefix of the engine's keys
+    user[0] = 'z'; // same as the data key prefix
     byte[] encoded = KeyCodec.encode(user);
     byte[] key = KeyCodec.dataKey(encoded);
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
