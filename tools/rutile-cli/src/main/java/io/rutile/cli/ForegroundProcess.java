@@ -21,16 +21,16 @@ final class ForegroundProcess {
   private static final Logger LOG = LoggerFactory.getLogger(ForegroundProcess.class);
 
   /** Longer than components need to stop, and shorter than systemd's stop timeout. */
-  private static final Duration STOP_PATIENCE = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
-  private final Duration stopPatience;
+  private final Duration stopTimeout;
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
-  private final Thread stopLimit =
-      Thread.ofPlatform().daemon().name("stop-limit").unstarted(this::endAnyway);
+  private final Thread stopWatchdog =
+      Thread.ofPlatform().daemon().name("stop-limit").unstarted(this::forceExitAfterTimeout);
   private boolean stopped;
 
-  private ForegroundProcess(Duration stopPatience) {
-    this.stopPatience = stopPatience;
+  private ForegroundProcess(Duration stopTimeout) {
+    this.stopTimeout = stopTimeout;
     // gRPC logs through java.util.logging, whose default is to print to the terminal.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
@@ -57,21 +57,21 @@ final class ForegroundProcess {
    * stops the earlier ones and rethrows the failure.
    */
   static int run(Start start) throws InterruptedException {
-    return run(start, STOP_PATIENCE);
+    return run(start, STOP_TIMEOUT);
   }
 
   /**
    * Like {@link #run(Start)}, but forces an exit if stopping takes longer than the given timeout.
    */
-  static int run(Start start, Duration stopPatience) throws InterruptedException {
-    ForegroundProcess process = new ForegroundProcess(stopPatience);
+  static int run(Start start, Duration stopTimeout) throws InterruptedException {
+    ForegroundProcess process = new ForegroundProcess(stopTimeout);
     try {
       start.run(process);
     } catch (RuntimeException e) {
       // The caller prints it too, but a supervisor may keep only the log file.
       LOG.error(Fatal.FATAL, "failed to start: {}", e.getMessage());
       process.stop();
-      process.stopLimit.interrupt(); // nothing hangs, and the caller decides how to exit
+      process.stopWatchdog.interrupt(); // nothing hangs, and the caller decides how to exit
       throw e;
     }
 
@@ -79,15 +79,15 @@ final class ForegroundProcess {
     return 0;
   }
 
-  synchronized <T extends AutoCloseable> T opened(T part) {
-    started.push(part);
-    return part;
+  synchronized <T extends AutoCloseable> T register(T component) {
+    started.push(component);
+    return component;
   }
 
   /** Acknowledged writes are on disk, so a forced exit is no worse than a crash. */
-  private void endAnyway() {
+  private void forceExitAfterTimeout() {
     Clock clock = Clock.system();
-    if (!clock.awaitMonotonic(clock.monotonicNanos() + stopPatience.toNanos())) {
+    if (!clock.awaitMonotonic(clock.monotonicNanos() + stopTimeout.toNanos())) {
       return;
     }
     System.err.println("rutile: timed out waiting for a component to stop; forcing exit");
@@ -99,7 +99,7 @@ final class ForegroundProcess {
       return;
     }
     stopped = true;
-    stopLimit.start();
+    stopWatchdog.start();
     while (!started.isEmpty()) {
       try {
         started.pop().close();

@@ -20,13 +20,13 @@ final class FreePort {
   static void await(String url) throws InterruptedException {
     HostPort address = HostPort.parse(url);
     CountDownLatch never = new CountDownLatch(1);
-    boolean told = false;
+    boolean warned = false;
     while (isTaken(address.host(), Math.max(0, address.port()))) {
-      if (!told) {
+      if (!warned) {
         LOG.atWarn()
             .addKeyValue("url", url)
             .log("address is still in use; stop the old server so that this one can replace it");
-        told = true;
+        warned = true;
       }
       never.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }

@@ -61,19 +61,19 @@ final class GatewayCommand implements Callable<Integer> {
     TempDirectory.configureLibraries();
     Logging.start(LogConfig.defaults());
     DirectMemory.markServerProcess();
-    return ForegroundProcess.run(process -> process.opened(Gateway.start(config)));
+    return ForegroundProcess.run(process -> process.register(Gateway.start(config)));
   }
 
   private HostPort parse(String flag, String value) {
-    String mistake = flag + " must be HOST:PORT, not \"" + value + '"';
+    String message = flag + " must be HOST:PORT, not \"" + value + '"';
     try {
       HostPort parsed = HostPort.parse(value);
       if (!value.equals(parsed.host() + ":" + parsed.port())) {
-        throw new ParameterException(spec.commandLine(), mistake);
+        throw new ParameterException(spec.commandLine(), message);
       }
       return parsed;
     } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), mistake, e);
+      throw new ParameterException(spec.commandLine(), message, e);
     }
   }
 }

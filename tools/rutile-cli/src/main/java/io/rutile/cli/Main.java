@@ -69,13 +69,13 @@ public final class Main implements Runnable {
   public static void main(String[] arguments) {
     int exitCode = execute(arguments);
     // Avoid System.exit if possible: it searches every jar for a logger first.
-    if (exitCode != 0 || othersRun()) {
+    if (exitCode != 0 || hasOtherNonDaemonThreads()) {
       System.exit(exitCode);
     }
   }
 
   /** Whether another non-daemon thread would keep the JVM alive. */
-  private static boolean othersRun() {
+  private static boolean hasOtherNonDaemonThreads() {
     Thread[] threads = new Thread[Thread.activeCount() + 1];
     int count = Thread.enumerate(threads);
     return Arrays.stream(threads, 0, count)
@@ -112,7 +112,7 @@ public final class Main implements Runnable {
     Subcommands.add(line, COMMANDS, isCalled);
     Map<String, CommandLine> tools = line.getSubcommands();
     if (isCalled.test("tikv-ctl")) {
-      Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.VERBS, isCalled);
+      Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.SUBCOMMANDS, isCalled);
     }
     provideVersion(line);
     line.setCaseInsensitiveEnumValuesAllowed(true)

@@ -229,7 +229,7 @@ final class PdServerCommand implements Callable<Integer> {
       FreePort.await(member.clientUrl());
     }
     return ForegroundProcess.run(process ->
-        process.opened(
+        process.register(
             PdServer.start(
                 member,
                 Clock.system(),

@@ -194,7 +194,7 @@ final class PlaygroundCommand implements Callable<Integer> {
   /** Starts a store in this process. */
   static StoreEndpoint startStore(ForegroundProcess process, TikvConfig config) {
     LiveConfig live = new LiveConfig(config, null, Logging::setLevel);
-    return StoreEndpoint.of(process.opened(StoreNode.start(live, Fatal.haltProcess())));
+    return StoreEndpoint.of(process.register(StoreNode.start(live, Fatal.haltProcess())));
   }
 
   private static int nth(int firstPort, int i) {
@@ -229,7 +229,7 @@ final class PlaygroundCommand implements Callable<Integer> {
       return given;
     }
     Path temporary = TempDirectory.create("rutile-playground-");
-    process.opened(() -> Directories.delete(temporary));
+    process.register(() -> Directories.delete(temporary));
     out.println(
         "Data is in " + temporary + " and will be removed on exit (use --data-dir to keep it).");
     out.flush();

@@ -20,26 +20,26 @@ final class PlaygroundPd {
     String host = hosts.listen();
     if (members == 1) {
       return List.of(
-          process.opened(
+          process.register(
               PdServer.start(
                   PdServerConfig.single("pd", directory, host, firstPort)
                       .withAdvertisedClientUrl(url(hosts.advertise(), firstPort)))));
     }
-    List<String> founders = new ArrayList<>();
+    List<String> initialCluster = new ArrayList<>();
     for (int i = 0; i < members; i++) {
-      founders.add(name(i) + "=" + url(hosts.local(), firstPort + 2 * i + 1));
+      initialCluster.add(name(i) + "=" + url(hosts.local(), firstPort + 2 * i + 1));
     }
     List<PdServer> started = new ArrayList<>();
     for (int i = 0; i < members; i++) {
       started.add(
-          process.opened(
+          process.register(
               PdServer.start(
                   PdServerConfig.founder(
                           name(i),
                           directory.resolveSibling(name(i)),
                           url(host, firstPort + 2 * i),
                           url(hosts.local(), firstPort + 2 * i + 1),
-                          founders)
+                          initialCluster)
                       .withAdvertisedClientUrl(url(hosts.advertise(), firstPort + 2 * i)))));
     }
     PdServer.awaitGroup(started);

@@ -24,16 +24,16 @@ final class PlaygroundReplicas {
   static final int REPLICAS = 3;
 
   private static final int REGIONS_COUNTED = 1_000;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(50);
 
   private PlaygroundReplicas() {}
 
   /** Waits until every region has three voters. Returns false on timeout. */
   static boolean await(List<String> pdEndpoints, Clock clock) {
-    long deadline = clock.monotonicNanos() + PATIENCE.toNanos();
+    long deadline = clock.monotonicNanos() + TIMEOUT.toNanos();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-        PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, PATIENCE)) {
+        PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, TIMEOUT)) {
       while (clock.monotonicNanos() - deadline < 0) {
         List<RegionInfo> regions = PdClient.await(pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, 0));
         if (!regions.isEmpty() && regions.stream().allMatch(PlaygroundReplicas::isReplicated)) {
@@ -48,7 +48,7 @@ final class PlaygroundReplicas {
   /** Returns the store with the most leaders, if any. Killing it demonstrates a failover. */
   static Optional<Long> busiestLeader(List<String> pdEndpoints, Clock clock) {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-        PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, PATIENCE)) {
+        PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, TIMEOUT)) {
       return PdClient.await(pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, REGIONS_COUNTED)).stream()
           .map(RegionInfo::leader)
           .filter(leader -> leader != null && leader.getStoreId() != 0)

@@ -32,7 +32,7 @@ final class PlaygroundStoreCommand implements Callable<Integer> {
     Thread.ofPlatform()
         .daemon()
         .name("playground-watch")
-        .start(PlaygroundStoreCommand::endWithInput);
+        .start(PlaygroundStoreCommand::exitWhenStdinCloses);
     TikvConfig config = PlaygroundCommand.config(items);
     Logging.start(config.log());
     return ForegroundProcess.run(process -> {
@@ -43,7 +43,7 @@ final class PlaygroundStoreCommand implements Callable<Integer> {
     });
   }
 
-  private static void endWithInput() {
+  private static void exitWhenStdinCloses() {
     try {
       while (System.in.read() >= 0) {
         // The parent never writes anything.

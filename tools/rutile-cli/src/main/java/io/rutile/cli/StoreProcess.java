@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class StoreProcess {
   /** Delays restarts, so that a crash loop does not hog the machine. */
-  private static final Executor AFTER_A_PAUSE =
+  private static final Executor RESTART_DELAY =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
 
   private final List<String> command;
@@ -53,9 +53,9 @@ final class StoreProcess {
   static List<StoreEndpoint> startAll(
       ForegroundProcess playground, List<Map<String, String>> items, PrintWriter out) {
     List<StoreProcess> stores = new CopyOnWriteArrayList<>();
-    playground.opened(() -> {
+    playground.register(() -> {
       stores.forEach(StoreProcess::stop);
-      stores.forEach(StoreProcess::awaitEnd);
+      stores.forEach(StoreProcess::awaitExit);
     });
     List<String> memory = memoryOptions(Machine.here(), items.size() + 1);
     items.forEach(each -> stores.add(new StoreProcess(command(each, memory), out)));
@@ -133,7 +133,7 @@ final class StoreProcess {
   }
 
   private void keepRunning(Process running, long storeId) {
-    Async.thenAcceptAsync(running.onExit(), ended -> restart(ended, storeId), AFTER_A_PAUSE);
+    Async.thenAcceptAsync(running.onExit(), ended -> restart(ended, storeId), RESTART_DELAY);
   }
 
   private synchronized void restart(Process ended, long storeId) {
@@ -157,7 +157,7 @@ final class StoreProcess {
     process.toHandle().destroy(); // Process.destroy() would also close its stdin, which kills it
   }
 
-  private void awaitEnd() {
+  private void awaitExit() {
     process.onExit().join();
   }
 }

@@ -72,7 +72,7 @@ public final class TestClusterServer {
   }
 
   private void runPd(ForegroundProcess process) {
-    process.opened(() -> Directories.delete(directory));
+    process.register(() -> Directories.delete(directory));
     CompletableFuture<String> storesServe = watchInput(() -> System.exit(0));
     prepare();
     String endpoint = startPd(process);
@@ -126,7 +126,7 @@ public final class TestClusterServer {
   private String startPd(ForegroundProcess process) {
     PdServerConfig config =
         PdServerConfig.single("pd", directory.resolve("pd"), LocalStore.HOST, 0);
-    return LocalStore.HOST + ":" + process.opened(PdServer.start(config)).clientPort();
+    return LocalStore.HOST + ":" + process.register(PdServer.start(config)).clientPort();
   }
 
   /** Returns the first line of stdin, and runs {@code atEnd} once stdin is closed. */

@@ -173,7 +173,7 @@ final class TikvServerCommand implements Callable<Integer> {
     }
     LiveConfig live = new LiveConfig(loaded, config, Logging::setLevel);
     return ForegroundProcess.run(
-        process -> process.opened(new RestartingStore(live, Fatal.haltProcess())));
+        process -> process.register(new RestartingStore(live, Fatal.haltProcess())));
   }
 
   private Map<String, String> items() {

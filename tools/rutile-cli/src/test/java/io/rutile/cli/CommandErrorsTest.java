@@ -95,14 +95,14 @@ class CommandErrorsTest {
   }
 
   @Test
-  void pdDoesNotFoundAClusterOnTheDataOfTikvsPd() throws IOException {
+  void pdRefusesToBootstrapOverTikvPdData() throws IOException {
     Path log = Files.createDirectories(directory.resolve("member/wal"));
     Files.createFile(log.resolve("0000000000000000-0000000000000000.wal"));
     assertThat(startPd(directory).err()).contains("holds the data of TiKV's PD", "--take-over");
   }
 
   @Test
-  void anUnusableDataDirectoryIsOneLine() throws IOException {
+  void unusableDataDirectoryGivesAOneLineError() throws IOException {
     Path file = Files.createFile(directory.resolve("file"));
     assertThat(startPd(file.resolve("data")).err()).hasLineCount(1).contains("not a directory");
   }

@@ -14,14 +14,14 @@ public record CommandRun(int exitCode, String out, String err) {
   static CommandRun of(CommandLine commands, String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    CommandLine line = commands.setOut(asOfAProcess(out)).setErr(asOfAProcess(err));
+    CommandLine line = commands.setOut(buffered(out)).setErr(buffered(err));
     return new CommandRun(line.execute(arguments), out.toString(), err.toString());
   }
 
   /**
    * Buffers like a process's stdout, so an unterminated line is lost unless the command flushes.
    */
-  private static PrintWriter asOfAProcess(StringWriter text) {
+  private static PrintWriter buffered(StringWriter text) {
     return new PrintWriter(new BufferedWriter(text), true);
   }
 }

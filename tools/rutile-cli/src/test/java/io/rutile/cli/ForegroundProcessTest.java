@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 class ForegroundProcessTest {
   @Test
   @Timeout(120)
-  void aSignalEndsTheProcessThoughAPartHangs() throws Exception {
+  void signalEndsTheProcessEvenIfAComponentHangs() throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -36,7 +36,7 @@ class ForegroundProcessTest {
     public static void main(String[] args) throws InterruptedException {
       ForegroundProcess.run(
           process -> {
-            process.opened(() -> new CountDownLatch(1).await());
+            process.register(() -> new CountDownLatch(1).await());
             System.out.println("started");
           },
           Duration.ofMillis(100));

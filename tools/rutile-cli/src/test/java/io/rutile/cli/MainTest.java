@@ -20,7 +20,7 @@ class MainTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"tikv-server", "pd-server"})
-  void everythingThatIsWrongInAFileIsOneLineEachAndEndsTheStart(String command) throws Exception {
+  void invalidConfigFailsStartupWithOneLinePerError(String command) throws Exception {
     Path file = config("log.level = \"loud\"\nlog.file.max-size = 0\nnonsense = 1\n");
     CommandRun run = CommandRun.of(command, "--config", file.toString());
     assertThat(run.exitCode()).isEqualTo(1);
@@ -37,7 +37,7 @@ class MainTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"tikv-server", "pd-server"})
-  void aFileThatIsNotThereIsNamed(String command) {
+  void missingConfigFileIsReported(String command) {
     CommandRun run = CommandRun.of(command, "--config", "/nowhere/x.toml");
     assertThat(run.exitCode()).isEqualTo(1);
     assertThat(run.err()).isEqualTo("rutile: /nowhere/x.toml: no such file\n");
@@ -45,7 +45,7 @@ class MainTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"tikv-server", "pd-server"})
-  void checkingAGoodFileStartsNothing(String command) throws Exception {
+  void configCheckAcceptsAValidFileWithoutStarting(String command) throws Exception {
     Path file = config("log.level = \"warn\"\n");
     CommandRun run =
         CommandRun.of(
@@ -61,7 +61,7 @@ class MainTest {
 
   @ParameterizedTest
   @CsvSource({"tikv-server,split.size-threshold = 1", "pd-server,enable-prevote = true"})
-  void checkingTellsWhatHasNoEffect(String command, String line) throws Exception {
+  void configCheckReportsIgnoredSettings(String command, String line) throws Exception {
     CommandRun run =
         CommandRun.of(command, "--config", config(line + "\n").toString(), "--config-check");
     assertThat(run.exitCode()).isZero();
@@ -95,7 +95,7 @@ class MainTest {
   }
 
   @Test
-  void theSampleFileIsAFileThatCanBeUsed() throws Exception {
+  void sampleConfigIsValid() throws Exception {
     CommandRun sample = CommandRun.of("tikv-server", "--print-sample-config");
     assertThat(sample.out())
         .contains("[raftstore]", "# max-key-size = 8192")
@@ -107,7 +107,7 @@ class MainTest {
   }
 
   @Test
-  void aTakenPortIsOneLine() throws Exception {
+  void portInUseGivesAOneLineError() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();
       CommandRun pd =
@@ -182,7 +182,7 @@ class MainTest {
   }
 
   @Test
-  void aPlaygroundOnEveryAddressIsReachedByThisMachineUnlessToldOtherwise() {
+  void playgroundOnAWildcardAddressAdvertisesLoopbackByDefault() {
     assertThat(PlaygroundHosts.of("0.0.0.0", null))
         .isEqualTo(new PlaygroundHosts("0.0.0.0", "127.0.0.1", "127.0.0.1"));
     assertThat(PlaygroundHosts.of("0.0.0.0", "db"))
@@ -194,13 +194,13 @@ class MainTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"--help", "tikv-ctl --help", "help pd-ctl", "tikv-ctl siz", "tikv-ctl raft -h"})
-  void aCallReadsTheSameWhenOnlyItsOwnCommandIsDescribed(String call) {
+  void lazyCommandTreePrintsTheSameAsTheFullOne(String call) {
     String[] words = call.split(" ");
     assertThat(CommandRun.of(Main.lineFor(words), words)).isEqualTo(CommandRun.of(words));
   }
 
   @Test
-  void aFlagThatDoesNotExistIsWrongUsage() {
+  void unknownFlagIsAUsageError() {
     assertThat(CommandRun.of("tikv-server", "--teleport").exitCode()).isEqualTo(2);
     assertThat(CommandRun.of("playground", "--stores", "0").exitCode()).isEqualTo(2);
     assertThat(CommandRun.of("tikv-server", "-V").out()).startsWith("Rutile ");

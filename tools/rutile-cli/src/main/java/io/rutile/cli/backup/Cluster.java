@@ -61,12 +61,12 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final @Nullable TlsIdentity identity;
   private final ChannelPool channels;
   private final PdClient pd;
-  private final PdHttp pages;
+  private final PdHttp http;
   private final BulkClient stores;
 
   Cluster(Flags flags) {
@@ -74,11 +74,11 @@ final class Cluster implements AutoCloseable {
     PdEndpoints.requireReachable(flags.pd);
     this.identity = files == null ? null : TlsIdentity.load(files);
     this.channels = new ChannelPool(ChannelOptions.of(identity));
-    this.pages = new PdHttp(String.join(",", flags.pd), files);
+    this.http = new PdHttp(String.join(",", flags.pd), files);
     try {
-      this.pd = GrpcPdClient.connect(channels, flags.pd, Clock.system(), PATIENCE);
+      this.pd = GrpcPdClient.connect(channels, flags.pd, Clock.system(), TIMEOUT);
     } catch (RuntimeException e) {
-      pages.close();
+      http.close();
       channels.close();
       throw e;
     }
@@ -87,7 +87,7 @@ final class Cluster implements AutoCloseable {
 
   /** Returns the client that the backup and restore coordinators use. */
   ClusterClient client() {
-    return new GrpcClusterClient(channels, pd, pages::send);
+    return new GrpcClusterClient(channels, pd, http::send);
   }
 
   PdClient pd() {
@@ -101,8 +101,8 @@ final class Cluster implements AutoCloseable {
         StorageOpener.REAL);
   }
 
-  PdHttp pages() {
-    return pages;
+  PdHttp http() {
+    return http;
   }
 
   BulkClient stores() {
@@ -116,7 +116,7 @@ final class Cluster implements AutoCloseable {
   @Override
   public void close() {
     pd.close();
-    pages.close();
+    http.close();
     channels.close();
     if (identity != null) {
       identity.close();

@@ -71,7 +71,7 @@ final class DeleteCommand extends KvSubcommand {
       for (KeyValue entry : db.raw().scan(range).keysOnly()) {
         Optional<Bytes> owner = transactionalKey(entry.key().toByteArray(), now);
         if (owner.isPresent()) {
-          tell(
+          printErr(
               "rutile: nothing was deleted, because the prefix also covers a value of the"
                   + " transactional key "
                   + owner.get()
@@ -102,7 +102,7 @@ final class DeleteCommand extends KvSubcommand {
     Progress progress = progress("Deleted");
     long deleted = bulk(db, progress, null).deleteRange(range);
     if (progress.wasShown()) {
-      tell(progress.describe(deleted) + ".");
+      printErr(progress.describe(deleted) + ".");
     }
   }
 }

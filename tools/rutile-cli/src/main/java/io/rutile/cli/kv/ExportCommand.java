@@ -55,7 +55,7 @@ final class ExportCommand extends KvSubcommand {
       Bulk.Export export =
           file == null ? bulk.exportTo(streams().out(), range) : bulk.exportTo(file, range);
       String asOf = raw ? "" : " as of timestamp " + export.timestamp().orElseThrow();
-      tell(progress.describe(export.entries()) + asOf + ".");
+      printErr(progress.describe(export.entries()) + asOf + ".");
     }
     return ExitCode.OK;
   }

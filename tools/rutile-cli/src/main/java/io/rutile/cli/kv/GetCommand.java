@@ -42,7 +42,7 @@ final class GetCommand extends KvSubcommand {
       value = reader(db, timestamp).get(keyBytes);
     }
     if (value.isEmpty()) {
-      tell("rutile: key not found: " + keyBytes);
+      printErr("rutile: key not found: " + keyBytes);
       return NOT_FOUND;
     }
     if (binary) {

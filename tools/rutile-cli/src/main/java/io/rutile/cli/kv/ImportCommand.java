@@ -35,7 +35,7 @@ final class ImportCommand extends KvSubcommand {
     try (InputStream in = stdin ? streams().in() : Files.newInputStream(Path.of(file));
         Rutile db = connect()) {
       Progress progress = progress("Imported");
-      tell(progress.describe(bulk(db, progress, checkpoint).importFrom(in)) + ".");
+      printErr(progress.describe(bulk(db, progress, checkpoint).importFrom(in)) + ".");
     }
     return ExitCode.OK;
   }

@@ -99,16 +99,16 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
     } catch (IllegalArgumentException e) {
       throw usageError(String.valueOf(e.getMessage()));
     } catch (UndeterminedException e) {
-      tell("rutile: " + e.getMessage());
+      printErr("rutile: " + e.getMessage());
       return UNDETERMINED;
     } catch (RutileClientException e) {
-      tell("rutile: " + e.getMessage());
+      printErr("rutile: " + e.getMessage());
       return e.getCause() instanceof UndeterminedException ? UNDETERMINED : ExitCode.SOFTWARE;
     } catch (IOException e) {
       if ("Broken pipe".equals(e.getMessage())) {
         return BROKEN_PIPE;
       }
-      tell("rutile: I/O error: " + Causes.describe(e));
+      printErr("rutile: I/O error: " + Causes.describe(e));
       return ExitCode.SOFTWARE;
     }
   }
@@ -145,7 +145,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   }
 
   final Progress progress(String verb) {
-    return new Progress(verb, Clock.system(), this::tell);
+    return new Progress(verb, Clock.system(), this::printErr);
   }
 
   final Bulk bulk(Rutile db, Progress progress, @Nullable Path checkpoint) {
@@ -204,7 +204,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   }
 
   /** Prints a line on stderr. */
-  final void tell(String message) {
+  final void printErr(String message) {
     spec.commandLine().getErr().println(message);
     spec.commandLine().getErr().flush();
   }

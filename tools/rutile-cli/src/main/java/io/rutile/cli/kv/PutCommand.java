@@ -56,7 +56,7 @@ final class PutCommand extends KvSubcommand {
 
   private Bytes readStdin() throws IOException {
     if (streams().inIsTerminal()) {
-      tell("Type the value, then press Ctrl-D.");
+      printErr("Type the value, then press Ctrl-D.");
     }
     int limit = STDIN_MIB_MAX << 20;
     byte[] bytes = streams().in().readNBytes(limit + 1);

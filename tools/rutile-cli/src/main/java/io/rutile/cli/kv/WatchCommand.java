@@ -49,7 +49,7 @@ final class WatchCommand extends KvSubcommand {
     try (Rutile db = connect();
         Watch watch = since == null ? db.watch(prefixBytes) : db.watch(prefixBytes, since);
         Printer printer = output.printer(streams())) {
-      tell("Watching for commits after " + watch.checkpoint() + ".");
+      printErr("Watching for commits after " + watch.checkpoint() + ".");
       // --since can resume only between commits.
       Change change;
       do {

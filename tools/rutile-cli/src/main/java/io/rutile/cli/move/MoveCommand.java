@@ -95,13 +95,13 @@ public final class MoveCommand implements Callable<Integer> {
       String address, @Nullable TlsFiles files, @Nullable TlsIdentity tls, PrintWriter out) {
     try (PdHttp pd = new PdHttp(address, files)) {
       List<String> advice = new ArrayList<>();
-      List<String> obstacles = new RunningCluster(pd).obstacles(tls, advice);
-      obstacles.forEach(obstacle -> out.println("blocker: " + obstacle));
-      if (obstacles.isEmpty()) {
+      List<String> blockers = new RunningCluster(pd).blockers(tls, advice);
+      blockers.forEach(blocker -> out.println("blocker: " + blocker));
+      if (blockers.isEmpty()) {
         out.println("no blockers found");
         advice.forEach(setting -> out.println("new stores need " + setting));
       }
-      return obstacles.isEmpty() ? 0 : 1;
+      return blockers.isEmpty() ? 0 : 1;
     }
   }
 

@@ -46,16 +46,16 @@ final class RunningCluster {
    *
    * @param advice receives the settings that new stores need
    */
-  List<String> obstacles(@Nullable TlsIdentity tls, List<String> advice) {
+  List<String> blockers(@Nullable TlsIdentity tls, List<String> advice) {
     List<Store> metas = new ArrayList<>();
     stores.forEach(row -> metas.add(metaOf(row)));
-    List<String> obstacles = new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(advice));
+    List<String> blockers = new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(advice));
     if (metas.isEmpty()) {
-      obstacles.add("PD has no registered stores");
+      blockers.add("PD has no registered stores");
     }
     for (JsonNode rule : pd.json("/pd/api/v1/config/rules")) {
       if (rule.path("is_witness").asBoolean(false)) {
-        obstacles.add(
+        blockers.add(
             "placement rule "
                 + rule.path("group_id").asString("")
                 + "/"
@@ -63,7 +63,7 @@ final class RunningCluster {
                 + " requires witness replicas, which are not supported");
       }
     }
-    return obstacles;
+    return blockers;
   }
 
   /**
@@ -85,19 +85,19 @@ final class RunningCluster {
         Texts.format(
             "on Rutile: %d of %d replicas, %d of %d leaders",
             regions[0], regions[0] + regions[1], leaders[0], leaders[0] + leaders[1]);
-    return moved + leaving();
+    return moved + removalProgress();
   }
 
   /**
    * Returns PD's progress report on the stores being removed, or an empty string if there are none.
    */
-  private String leaving() {
+  private String removalProgress() {
     try {
       JsonNode progress = pd.json("/pd/api/v1/stores/progress?action=removing");
       return Texts.format(
           "%nremoving stores: %.0f %% done, %.0f s left",
           100 * progress.path("progress").asDouble(0), progress.path("left_seconds").asDouble(0));
-    } catch (PdCtlException nobodyLeaves) {
+    } catch (PdCtlException noneRemoving) {
       return "";
     }
   }

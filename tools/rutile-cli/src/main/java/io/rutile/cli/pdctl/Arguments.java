@@ -18,60 +18,60 @@ import picocli.CommandLine.TypeConversionException;
  * --name value}. Unknown arguments are rejected, so that a mistake never looks like a success.
  */
 final class Arguments {
-  private final Verb verb;
-  private final List<String> plain = new ArrayList<>();
+  private final Subcommand subcommand;
+  private final List<String> positional = new ArrayList<>();
   private final Map<String, String> options = new LinkedHashMap<>();
 
   /**
    * @throws PdCtlException if there are too many arguments, or an option is unknown or lacks its
    *     value
    */
-  Arguments(Verb verb, List<String> words) {
-    this.verb = verb;
+  Arguments(Subcommand subcommand, List<String> words) {
+    this.subcommand = subcommand;
     for (int i = 0; i < words.size(); i++) {
       String word = words.get(i);
       if (!word.startsWith("--")) {
-        plain.add(word);
+        positional.add(word);
         continue;
       }
       int equals = word.indexOf('=');
       String name = word.substring(2, equals < 0 ? word.length() : equals);
-      Boolean valued = verb.options().get(name);
-      if (valued == null) {
-        throw new PdCtlException("unknown option --" + name + "\nusage: " + verb.usage());
+      Boolean takesValue = subcommand.options().get(name);
+      if (takesValue == null) {
+        throw new PdCtlException("unknown option --" + name + "\nusage: " + subcommand.usage());
       }
       if (equals >= 0) {
         options.put(name, word.substring(equals + 1));
-      } else if (valued && i + 1 < words.size()) {
+      } else if (takesValue && i + 1 < words.size()) {
         options.put(name, words.get(++i));
-      } else if (valued) {
-        throw wrong();
+      } else if (takesValue) {
+        throw usageError();
       } else {
         options.put(name, "true");
       }
     }
-    if (plain.size() > verb.maxArguments()) {
-      throw wrong();
+    if (positional.size() > subcommand.maxArguments()) {
+      throw usageError();
     }
   }
 
   int count() {
-    return plain.size();
+    return positional.size();
   }
 
   boolean has(int index) {
-    return index < plain.size();
+    return index < positional.size();
   }
 
   String text(int index) {
     if (!has(index)) {
-      throw wrong();
+      throw usageError();
     }
-    return plain.get(index);
+    return positional.get(index);
   }
 
   String text(int index, String otherwise) {
-    return has(index) ? plain.get(index) : otherwise;
+    return has(index) ? positional.get(index) : otherwise;
   }
 
   long number(int index) {
@@ -122,7 +122,7 @@ final class Arguments {
   }
 
   List<String> from(int index) {
-    return plain.subList(Math.min(index, plain.size()), plain.size());
+    return positional.subList(Math.min(index, positional.size()), positional.size());
   }
 
   String option(String name, String otherwise) {
@@ -133,8 +133,8 @@ final class Arguments {
     return options.containsKey(name);
   }
 
-  PdCtlException wrong() {
-    return new PdCtlException("usage: " + verb.usage());
+  PdCtlException usageError() {
+    return new PdCtlException("usage: " + subcommand.usage());
   }
 
   /**

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * to run.
  */
 record HttpCall(int status, String body) {
-  private static final int CONNECT_MILLIS = 3_000;
-  private static final int ANSWER_MILLIS = 30_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+  private static final int READ_TIMEOUT_MILLIS = 30_000;
 
   /**
    * @param allowFollower asks the PD member to answer locally, even if there is no leader
@@ -34,8 +34,8 @@ record HttpCall(int status, String body) {
       boolean allowFollower,
       @Nullable SSLContext tls)
       throws IOException {
-    try (Socket socket = connected(url, tls)) {
-      socket.setSoTimeout(ANSWER_MILLIS);
+    try (Socket socket = connect(url, tls)) {
+      socket.setSoTimeout(READ_TIMEOUT_MILLIS);
       byte[] body = json == null ? new byte[0] : json.getBytes(StandardCharsets.UTF_8);
       String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
       String head =
@@ -53,25 +53,25 @@ record HttpCall(int status, String body) {
       out.write(head.getBytes(StandardCharsets.US_ASCII));
       out.write(body);
       out.flush();
-      return parsed(socket.getInputStream().readAllBytes());
+      return parse(socket.getInputStream().readAllBytes());
     }
   }
 
-  private static Socket connected(URI url, @Nullable SSLContext tls) throws IOException {
+  private static Socket connect(URI url, @Nullable SSLContext tls) throws IOException {
     boolean secure = url.getScheme().equals("https");
     HostPort server = HostPort.parse(url.getRawAuthority());
     int port = server.port() >= 0 ? server.port() : secure ? 443 : 80;
     Socket plain = new Socket();
     try {
-      plain.connect(new InetSocketAddress(server.host(), port), CONNECT_MILLIS);
-      return secure ? encrypted(plain, server.host(), port, tls) : plain;
+      plain.connect(new InetSocketAddress(server.host(), port), CONNECT_TIMEOUT_MILLIS);
+      return secure ? startTls(plain, server.host(), port, tls) : plain;
     } catch (IOException | RuntimeException e) {
       plain.close();
       throw e;
     }
   }
 
-  private static Socket encrypted(Socket plain, String host, int port, @Nullable SSLContext tls)
+  private static Socket startTls(Socket plain, String host, int port, @Nullable SSLContext tls)
       throws IOException {
     SSLContext context = tls == null ? defaultContext() : tls;
     SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, port, true);
@@ -89,9 +89,9 @@ record HttpCall(int status, String body) {
     }
   }
 
-  private static HttpCall parsed(byte[] answer) throws IOException {
-    int start = bodyStart(answer);
-    String[] head = new String(answer, 0, start, StandardCharsets.US_ASCII).split("\r\n");
+  private static HttpCall parse(byte[] response) throws IOException {
+    int start = bodyStart(response);
+    String[] head = new String(response, 0, start, StandardCharsets.US_ASCII).split("\r\n");
     if (!head[0].matches("HTTP/1\\.[01] \\d{3}( .*)?")) {
       throw new IOException("the response is not valid HTTP");
     }
@@ -99,22 +99,24 @@ record HttpCall(int status, String body) {
       int colon = header.indexOf(':');
       if (colon > 0
           && header.substring(0, colon).equalsIgnoreCase("Content-Length")
-          && Long.parseLong(header.substring(colon + 1).trim()) > answer.length - start) {
+          && Long.parseLong(header.substring(colon + 1).trim()) > response.length - start) {
         throw new IOException("the response was truncated");
       }
     }
     return new HttpCall(
         Integer.parseInt(head[0].substring(9, 12)),
-        new String(answer, start, answer.length - start, StandardCharsets.UTF_8));
+        new String(response, start, response.length - start, StandardCharsets.UTF_8));
   }
 
-  private static int bodyStart(byte[] answer) throws IOException {
-    for (int i = 3; i < answer.length; i++) {
-      if (answer[i] == '\n' && answer[i - 1] == '\r' && answer[i - 2] == '\n') {
+  private static int bodyStart(byte[] response) throws IOException {
+    for (int i = 3; i < response.length; i++) {
+      if (response[i] == '\n' && response[i - 1] == '\r' && response[i - 2] == '\n') {
         return i + 1;
       }
     }
     throw new IOException(
-        answer.length == 0 ? "the server closed the connection" : "the response is not valid HTTP");
+        response.length == 0
+            ? "the server closed the connection"
+            : "the response is not valid HTTP");
   }
 }

@@ -67,10 +67,10 @@ record JsonFile(Path path, JsonNode root, List<UnknownField> ignored) {
   /**
    * Posts the content to PD. Returns a warning for each ignored field, followed by the response.
    */
-  String postTo(PdHttp pd, String page) {
+  String postTo(PdHttp pd, String apiPath) {
     return ignored.stream()
             .map(field -> "Warning: " + path + ": " + field + " is ignored\n")
             .collect(Collectors.joining())
-        + pd.post(page, root);
+        + pd.post(apiPath, root);
   }
 }

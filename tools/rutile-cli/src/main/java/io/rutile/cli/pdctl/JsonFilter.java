@@ -19,15 +19,15 @@ final class JsonFilter {
   private JsonFilter() {}
 
   /**
-   * @param answer one or more JSON values
+   * @param response one or more JSON values
    * @throws PdCtlException if the query is invalid or fails on the input
    */
-  static String apply(String query, String answer) {
+  static String apply(String query, String response) {
     Scope scope = Scope.newEmptyScope();
     BuiltinFunctionLoader.getInstance().loadFunctions(Versions.JQ_1_7, scope);
     List<String> lines = new ArrayList<>();
     try (MappingIterator<JsonNode> values =
-        JsonMapper.shared().readerFor(JsonNode.class).readValues(answer)) {
+        JsonMapper.shared().readerFor(JsonNode.class).readValues(response)) {
       JsonQuery compiled = JsonQuery.compile(query, Versions.JQ_1_7);
       while (values.hasNext()) {
         compiled.apply(scope, values.next(), result -> lines.add(result.toString()));

@@ -50,7 +50,7 @@ public final class PdCtlCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    VerbTable table = VerbTable.all();
+    SubcommandTable table = SubcommandTable.all();
     PrintWriter out = spec.commandLine().getOut();
     try (PdHttp http = new PdHttp(pd, tls.files())) {
       if (interactive && !detached) {

@@ -95,10 +95,10 @@ public final class PdHttp implements AutoCloseable {
   }
 
   /** Formats PD's response to a change, usually a JSON string, as a success message. */
-  static String done(String answer) {
+  static String done(String response) {
     try {
-      JsonNode node = JsonMapper.shared().readTree(answer);
-      return node.isString() ? "Success! " + node.asString() : indented(answer);
+      JsonNode node = JsonMapper.shared().readTree(response);
+      return node.isString() ? "Success! " + node.asString() : indented(response);
     } catch (JacksonException e) {
       return "Success!";
     }

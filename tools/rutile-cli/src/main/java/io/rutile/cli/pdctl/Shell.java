@@ -19,10 +19,10 @@ final class Shell {
   private static final String PROMPT = "» ";
   private static final String HISTORY = ".rutile_pd_ctl_history";
 
-  private final VerbTable table;
+  private final SubcommandTable table;
   private final PdHttp pd;
 
-  Shell(VerbTable table, PdHttp pd) {
+  Shell(SubcommandTable table, PdHttp pd) {
     this.table = table;
     this.pd = pd;
   }
@@ -92,9 +92,9 @@ final class Shell {
   private void complete(ParsedLine line, List<Candidate> candidates) {
     List<String> before = line.words().subList(0, line.wordIndex());
     String prefix = before.isEmpty() ? "" : String.join(" ", before) + " ";
-    for (Verb verb : table.verbs()) {
-      if (verb.words().startsWith(prefix)) {
-        String next = verb.words().substring(prefix.length()).split(" ")[0];
+    for (Subcommand subcommand : table.subcommands()) {
+      if (subcommand.words().startsWith(prefix)) {
+        String next = subcommand.words().substring(prefix.length()).split(" ")[0];
         if (candidates.stream().noneMatch(candidate -> candidate.value().equals(next))) {
           candidates.add(new Candidate(next));
         }

@@ -69,7 +69,7 @@ final class FlashbackLocks {
 
   private boolean tryResolve(LockInfo lock) {
     try {
-      return Futures.await(resolver.resolveRegion(lock, router.backoff(Leaders.PATIENCE)));
+      return Futures.await(resolver.resolveRegion(lock, router.backoff(Leaders.TIMEOUT)));
     } catch (RutileException e) { // The resolver has already retried.
       throw new TikvCtlException(
           "failed to resolve the locks of transaction "
@@ -88,7 +88,7 @@ final class FlashbackLocks {
             .setMaxVersion(maxStartTs)
             .setLimit(PAGE_LOCKS)
             .build();
-    return store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.PATIENCE).kvScanLock(request));
+    return store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.TIMEOUT).kvScanLock(request));
   }
 
   private static Optional<String> refusal(ScanLockResponse page) {

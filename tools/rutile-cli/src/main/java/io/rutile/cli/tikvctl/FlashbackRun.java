@@ -51,8 +51,8 @@ record FlashbackRun(
     if (job != null && resumes(job, closed)) {
       complete(job, job.isPrepared() ? closed : job.ranges());
     } else {
-      FlashbackJob fresh = begin(selection.get());
-      complete(fresh, fresh.ranges());
+      FlashbackJob newJob = begin(selection.get());
+      complete(newJob, newJob.ranges());
     }
   }
 
@@ -153,7 +153,7 @@ record FlashbackRun(
             .setLimit(1)
             .build();
     ScanResponse response =
-        store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.PATIENCE).kvScan(request));
+        store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.TIMEOUT).kvScan(request));
     return response.hasError()
         ? Error.newBuilder().setMessage(response.getError().toString()).build()
         : response.getRegionError();

@@ -20,7 +20,7 @@ import java.util.Optional;
  */
 record Leaders(PdClient pd, ChannelPool channels) {
   /** Longer than a leader election takes. */
-  static final Duration PATIENCE = Duration.ofSeconds(25);
+  static final Duration TIMEOUT = Duration.ofSeconds(25);
 
   /** The work on one region. It must be idempotent. */
   @FunctionalInterface
@@ -52,7 +52,7 @@ record Leaders(PdClient pd, ChannelPool channels) {
     return new RegionWalk(
         (from, to, limit) -> PdClient.await(pd.scanRegions(from, to, limit)),
         Clock.system(),
-        PATIENCE);
+        TIMEOUT);
   }
 
   /** The slice's start as a user key, or empty if it is the region's start. */

@@ -76,11 +76,11 @@ final class RecordJson {
     }
     HardState hard = state.getHardState();
     Map<String, Object> json = new LinkedHashMap<>();
-    Map<String, Object> promised = new LinkedHashMap<>();
-    promised.put("term", hard.getTerm());
-    promised.put("vote", hard.getVote());
-    promised.put("commit", hard.getCommit());
-    json.put("hard_state", promised);
+    Map<String, Object> hardState = new LinkedHashMap<>();
+    hardState.put("term", hard.getTerm());
+    hardState.put("vote", hard.getVote());
+    hardState.put("commit", hard.getCommit());
+    json.put("hard_state", hardState);
     json.put("last_index", state.getLastIndex());
     return json;
   }

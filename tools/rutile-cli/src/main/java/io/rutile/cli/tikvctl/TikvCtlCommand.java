@@ -38,36 +38,36 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "COMMAND")
 public final class TikvCtlCommand implements Callable<Integer> {
   /** The subcommands, in the order that the help lists them. */
-  public static final List<Class<?>> VERBS =
+  public static final List<Class<?>> SUBCOMMANDS =
       List.of(
-          RaftVerbs.class,
-          DataVerbs.Size.class,
-          DataVerbs.Print.class,
-          DataVerbs.RawScan.class,
-          CompactVerbs.Compact.class,
-          CompactVerbs.CompactCluster.class,
-          MvccVerbs.Scan.class,
-          MvccVerbs.Mvcc.class,
-          DiffVerb.class,
-          RecoverMvccVerb.class,
-          PropertyVerbs.OfRegion.class,
-          PropertyVerbs.OfRange.class,
-          PropertyVerbs.Progress.class,
-          FlashbackVerbs.Flashback.class,
-          FlashbackVerbs.ResetToVersion.class,
-          SurgeryVerbs.Tombstone.class,
-          SurgeryVerbs.UnsafeRecover.class,
-          SurgeryVerbs.RecreateRegion.class,
-          IdentityVerbs.BadRegions.class,
-          IdentityVerbs.BadFiles.class,
-          IdentityVerbs.ShowClusterId.class,
-          IdentityVerbs.StoreId.class,
-          RunningVerbs.Metrics.class,
-          RunningVerbs.ModifyConfig.class,
-          RunningVerbs.ConsistencyCheck.class,
-          RunningVerbs.SplitRegion.class);
+          RaftCommands.class,
+          DataCommands.Size.class,
+          DataCommands.Print.class,
+          DataCommands.RawScan.class,
+          CompactCommands.Compact.class,
+          CompactCommands.CompactCluster.class,
+          MvccCommands.Scan.class,
+          MvccCommands.Mvcc.class,
+          DiffCommand.class,
+          RecoverMvccCommand.class,
+          PropertyCommands.OfRegion.class,
+          PropertyCommands.OfRange.class,
+          PropertyCommands.Progress.class,
+          FlashbackCommands.Flashback.class,
+          FlashbackCommands.ResetToVersion.class,
+          SurgeryCommands.Tombstone.class,
+          SurgeryCommands.UnsafeRecover.class,
+          SurgeryCommands.RecreateRegion.class,
+          IdentityCommands.BadRegions.class,
+          IdentityCommands.BadSsts.class,
+          IdentityCommands.ShowClusterId.class,
+          IdentityCommands.StoreId.class,
+          OnlineCommands.Metrics.class,
+          OnlineCommands.ModifyConfig.class,
+          OnlineCommands.ConsistencyCheck.class,
+          OnlineCommands.SplitRegion.class);
 
-  private static final Duration PD_PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PD_TIMEOUT = Duration.ofSeconds(20);
 
   @Option(
       names = {"-d", "--data-dir"},
@@ -189,7 +189,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
   <T> T withPd(List<String> endpoints, Function<PdClient, T> work) {
     PdEndpoints.requireReachable(endpoints);
     return withChannels(channels -> {
-      try (PdClient pd = GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_PATIENCE)) {
+      try (PdClient pd = GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_TIMEOUT)) {
         return work.apply(pd);
       }
     });

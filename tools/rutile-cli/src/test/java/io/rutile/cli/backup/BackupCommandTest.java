@@ -107,13 +107,13 @@ class BackupCommandTest {
     TransactionOptions options =
         TransactionOptions.OPTIMISTIC.withAsyncCommit(fast).withOnePhaseCommit(fast);
     Transaction transaction = client.begin(options);
-    int giver = random.nextInt(ACCOUNTS);
-    int taker = (giver + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
+    int payer = random.nextInt(ACCOUNTS);
+    int payee = (payer + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
     try {
-      int given = amount(transaction.get(account(giver)).orElseThrow());
-      int taken = amount(transaction.get(account(taker)).orElseThrow());
-      transaction.put(account(giver), balance(given - 1));
-      transaction.put(account(taker), balance(taken + 1));
+      int payerBalance = amount(transaction.get(account(payer)).orElseThrow());
+      int payeeBalance = amount(transaction.get(account(payee)).orElseThrow());
+      transaction.put(account(payer), balance(payerBalance - 1));
+      transaction.put(account(payee), balance(payeeBalance + 1));
       transaction.commit();
     } catch (ConflictException | UnavailableException | UndeterminedException e) {
       // Whether it took effect or not, the sum is the same.
@@ -134,7 +134,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void aFolderWithoutAPlaceIsNamed() {
+  void missingParentDirectoryIsReported() {
     CommandRun run = CommandRun.of("backup", folder("no/where"), "--pd", source.endpoint());
     assertThat(run.err()).isEqualTo("rutile: directory " + folder("no") + " does not exist\n");
   }
@@ -148,7 +148,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void aBankUnderLoadComesBackAsItWas() throws Exception {
+  void backupUnderLoadRestoresAConsistentSnapshot() throws Exception {
     String full = folder("full");
     String later = folder("later");
     AtomicBoolean open = new AtomicBoolean(true);
@@ -209,7 +209,7 @@ class BackupCommandTest {
 
   /** The log starts before the backup and continues past the restore point. */
   @Test
-  void aLogBringsABackupUpToAMoment() throws Exception {
+  void logRestoresToAPointInTime() throws Exception {
     String log = folder("log");
     String full = folder("before");
     Rutile client = source.db();
@@ -225,13 +225,13 @@ class BackupCommandTest {
       transfer(client, random);
     }
     run(source, "backup", full);
-    Map<Long, Map<String, Integer>> moments = new TreeMap<>();
+    Map<Long, Map<String, Integer>> balancesByTs = new TreeMap<>();
     for (int i = 0; i < 20; i++) {
       transfer(client, random);
       long now = patiently(client::timestamp);
-      moments.put(now, balances(source, now));
+      balancesByTs.put(now, balances(source, now));
     }
-    long moment = patiently(client::timestamp);
+    long restoreTs = patiently(client::timestamp);
     for (int i = 0; i < 20; i++) {
       transfer(client, random);
     }
@@ -242,7 +242,7 @@ class BackupCommandTest {
     run(source, "log-backup", "stop");
     assertThat(run(source, "log-backup", "status").out()).contains("no log backup task is running");
     try (OneNode target = OneNode.start(directory.resolve("moment"), Map.of())) {
-      String to = Long.toUnsignedString(moment);
+      String to = Long.toUnsignedString(restoreTs);
       assertThat(CommandRun.of("restore", full, "--log", log, "--pd", target.endpoint()).err())
           .contains("the log is encrypted, but no key was given");
       String wrongKey = "--log.crypter.key=" + "00".repeat(16);
@@ -254,8 +254,10 @@ class BackupCommandTest {
       assertThat(balances(target, last)).isEmpty();
       run(target, "restore", full, "--log", log, "--to", to, method, key);
       Map<String, Integer> restored = balances(target, last);
-      assertThat(restored).isEqualTo(balances(source, moment)).isNotEqualTo(balances(source, last));
-      moments.forEach((time, balances) -> {
+      assertThat(restored)
+          .isEqualTo(balances(source, restoreTs))
+          .isNotEqualTo(balances(source, last));
+      balancesByTs.forEach((time, balances) -> {
         assertThat(balances(target, time)).isEqualTo(balances);
         assertThat(balances.values().stream().mapToInt(i -> i).sum()).isEqualTo(ACCOUNTS * START);
       });
@@ -263,8 +265,8 @@ class BackupCommandTest {
   }
 
   @Test
-  void aPartOfTheKeysWithAKey() throws Exception {
-    String place = folder("secret");
+  void encryptedBackupOfAKeyRangeRestores() throws Exception {
+    String location = folder("secret");
     String key = "00".repeat(16);
     String[] crypter = {"--crypter.method", "aes128-ctr", "--crypter.key", key};
     String start = account(10).toHex();
@@ -274,7 +276,7 @@ class BackupCommandTest {
             run(
                 source,
                 "backup",
-                place,
+                location,
                 "--start",
                 start,
                 "--end",
@@ -283,16 +285,16 @@ class BackupCommandTest {
                 crypter[1],
                 crypter[2],
                 crypter[3]));
-    assertThat(CommandRun.of("backup", "verify", place).err()).contains("needs its key");
+    assertThat(CommandRun.of("backup", "verify", location).err()).contains("needs its key");
     try (OneNode target = OneNode.start(directory.resolve("second"), Map.of())) {
-      run(target, "restore", place, crypter[0], crypter[1], crypter[2], crypter[3]);
+      run(target, "restore", location, crypter[0], crypter[1], crypter[2], crypter[3]);
       assertThat(balances(target, timestamp)).hasSize(10);
     }
   }
 
   @Test
-  void rawPairsOfARangeWithTheirTime() throws Exception {
-    String place = folder("raw");
+  void rawBackupOfAKeyRangeKeepsTtls() throws Exception {
+    String location = folder("raw");
     try (OneNode from =
         OneNode.start(directory.resolve("raw1"), Map.of("storage.enable-ttl", "true"))) {
       for (int i = 0; i < 300; i++) {
@@ -302,15 +304,15 @@ class BackupCommandTest {
       from.raw().put(Bytes.of("other"), Bytes.of("1"));
       String start = Bytes.of("key").toHex();
       String end = Bytes.of("kez").toHex();
-      run(from, "backup", place, "--raw", "--start", start, "--end", end);
+      run(from, "backup", location, "--raw", "--start", start, "--end", end);
     }
     try (OneNode to =
         OneNode.start(
             directory.resolve("raw2"),
             Map.of("log-backup.enable", "false", "storage.enable-ttl", "true"))) {
-      assertThat(CommandRun.of("log-backup", "start", place, "--pd", to.endpoint()).err())
+      assertThat(CommandRun.of("log-backup", "start", location, "--pd", to.endpoint()).err())
           .contains("log-backup.enable is false");
-      run(to, "restore", place);
+      run(to, "restore", location);
       assertThat(to.raw().scan(Range.prefix(Bytes.of("key")))).hasSize(300);
       assertThat(to.raw().get(Bytes.of("key7"))).hasValue(Bytes.of("value7"));
       assertThat(to.raw().ttl(Bytes.of("key7")).orElseThrow().toSeconds()).isBetween(1L, 10_000L);

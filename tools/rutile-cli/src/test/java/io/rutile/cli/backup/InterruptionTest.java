@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that rerunning the command resumes an interrupted backup or restore. */
 class InterruptionTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   @TempDir Path directory;
 
@@ -49,13 +49,13 @@ class InterruptionTest {
     return CommandRun.of(words.toArray(String[]::new));
   }
 
-  private static BackupMeta read(Path place, String name) throws IOException {
-    return BackupMeta.parseFrom(Files.readAllBytes(place.resolve(name)));
+  private static BackupMeta read(Path location, String name) throws IOException {
+    return BackupMeta.parseFrom(Files.readAllBytes(location.resolve(name)));
   }
 
-  private static boolean isHalfDone(Path place) throws IOException {
-    return Files.exists(place.resolve("checkpoints/backup"))
-        && !files(read(place, "checkpoints/backup")).isEmpty();
+  private static boolean isHalfDone(Path location) throws IOException {
+    return Files.exists(location.resolve("checkpoints/backup"))
+        && !files(read(location, "checkpoints/backup")).isEmpty();
   }
 
   private static List<File> files(BackupMeta progress) {
@@ -69,13 +69,13 @@ class InterruptionTest {
    *
    * @param killed receives a copy of the directory as a killed process would have left it
    */
-  private void halfBackup(OneNode source, Path place, Path killed) throws Exception {
+  private void interruptBackup(OneNode source, Path location, Path killed) throws Exception {
     long lock = source.lock(Bytes.of("z").toByteArray());
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-      Future<CommandRun> backup = thread.submit(() -> run(source, "backup", place));
+      Future<CommandRun> backup = thread.submit(() -> run(source, "backup", location));
       try {
-        await().atMost(PATIENCE).until(() -> backup.isDone() || isHalfDone(place));
-        copy(place, killed);
+        await().atMost(TIMEOUT).until(() -> backup.isDone() || isHalfDone(location));
+        copy(location, killed);
       } finally {
         thread.shutdownNow();
       }
@@ -95,27 +95,27 @@ class InterruptionTest {
   /**
    * Earlier releases listed every file twice in a checkpoint: in its range and at the top level.
    */
-  private static void nameFilesTwice(Path place) throws IOException {
-    BackupMeta.Builder progress = read(place, "checkpoints/backup").toBuilder();
+  private static void nameFilesTwice(Path location) throws IOException {
+    BackupMeta.Builder progress = read(location, "checkpoints/backup").toBuilder();
     progress.addAllFiles(files(progress.build()));
-    Files.write(place.resolve("checkpoints/backup"), progress.build().toByteArray());
+    Files.write(location.resolve("checkpoints/backup"), progress.build().toByteArray());
   }
 
   @Test
-  void whatIsDoneStays() throws Exception {
-    Path place = Files.createDirectory(directory.resolve("half"));
+  void interruptedBackupResumesAndKeepsFinishedFiles() throws Exception {
+    Path location = Files.createDirectory(directory.resolve("half"));
     Path earlier = directory.resolve("earlier");
     Path later = Files.createDirectory(directory.resolve("later"));
     try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
       put(source, "a", "1");
       put(source, "z", "2");
       source.splitAt("m");
-      halfBackup(source, place, earlier);
+      interruptBackup(source, location, earlier);
       nameFilesTwice(earlier);
-      BackupMeta half = read(place, "checkpoints/backup");
+      BackupMeta half = read(location, "checkpoints/backup");
       put(source, "a", "later");
       put(source, "z", "later");
-      for (Path each : List.of(place, earlier)) {
+      for (Path each : List.of(location, earlier)) {
         assertThat(run(source, "backup", each).err()).isEmpty();
         BackupMeta whole = read(each, "backupmeta");
         assertThat(whole.getEndVersion()).isEqualTo(half.getEndVersion());
@@ -126,21 +126,21 @@ class InterruptionTest {
         assertThat(CommandRun.of("backup", "verify", each.toString()).out())
             .contains("2 files verified");
       }
-      assertThat(run(source, "backup", later, "--since", place).err()).isEmpty();
+      assertThat(run(source, "backup", later, "--since", location).err()).isEmpty();
     }
     try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
-      for (Path incomplete : List.of(place, later)) {
+      for (Path incomplete : List.of(location, later)) {
         Path file =
             incomplete.resolve(read(incomplete, "backupmeta").getFilesList().getLast().getName());
         Path away = directory.resolve("away");
         Files.move(file, away);
-        assertThat(run(target, "restore", place, later).err()).contains("is missing");
+        assertThat(run(target, "restore", location, later).err()).contains("is missing");
         Files.move(away, file);
       }
-      assertThat(run(target, "restore", place, later).err()).isEmpty();
+      assertThat(run(target, "restore", location, later).err()).isEmpty();
       assertThat(get(target, "a")).isEqualTo("later");
       assertThat(get(target, "z")).isEqualTo("later");
-      assertThat(run(target, "restore", place, later).err())
+      assertThat(run(target, "restore", location, later).err())
           .contains("the cluster has data in the range of the backup");
     }
   }

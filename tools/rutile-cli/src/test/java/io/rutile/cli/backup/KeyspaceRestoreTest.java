@@ -122,7 +122,7 @@ class KeyspaceRestoreTest {
   }
 
   @Test
-  void namesComeBackWithTheirIds() throws IOException {
+  void keyspaceNamesAreRestoredWithTheirIds() throws IOException {
     Path log = directory.resolve("log");
     Path shop = directory.resolve("shop");
     Path billing = directory.resolve("billing");

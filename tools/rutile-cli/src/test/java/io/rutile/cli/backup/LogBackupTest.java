@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the state of a log backup that BR and TiDB read from PD, external storage and the store.
  */
 class LogBackupTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final String ROOT = "/tidb/br-stream";
   private static final String GLOBAL = ROOT + "/checkpoint/rutile/central_global";
 
@@ -80,8 +80,8 @@ class LogBackupTest {
     cluster.close();
   }
 
-  private CommandRun run(String verb, String... arguments) {
-    List<String> words = new ArrayList<>(List.of("log-backup", verb));
+  private CommandRun run(String subcommand, String... arguments) {
+    List<String> words = new ArrayList<>(List.of("log-backup", subcommand));
     words.addAll(List.of(arguments));
     words.addAll(List.of("--pd", cluster.endpoint()));
     return CommandRun.of(words.toArray(String[]::new));
@@ -95,7 +95,7 @@ class LogBackupTest {
     });
   }
 
-  private List<ByteBuffer> kept(String prefix) {
+  private List<ByteBuffer> metaValues(String prefix) {
     byte[] first = prefix.getBytes(StandardCharsets.UTF_8);
     return patiently(() -> PdClient.await(cluster.pdClient().metaGet(first, prefixEnd(first))))
         .stream()
@@ -104,7 +104,7 @@ class LogBackupTest {
   }
 
   private long globalCheckpoint() {
-    List<ByteBuffer> found = kept(GLOBAL);
+    List<ByteBuffer> found = metaValues(GLOBAL);
     return found.isEmpty() ? 0 : found.getFirst().getLong();
   }
 
@@ -117,11 +117,11 @@ class LogBackupTest {
   }
 
   @Test
-  void howFarItIsGrowsWithTime() throws IOException {
+  void checkpointAdvancesEvenWhenIdle() throws IOException {
     long written = put("a");
-    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= written);
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= written);
     long idle = patiently(() -> PdClient.await(cluster.pdClient().tso()));
-    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= idle);
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= idle);
     long known = globalCheckpoint();
     byte[] file = Files.readAllBytes(log.resolve("v1/global_checkpoint/central_global.ts"));
     assertThat(Long.reverseBytes(ByteBuffer.wrap(file).getLong()))
@@ -142,25 +142,25 @@ class LogBackupTest {
     }
 
     assertThat(run("stop").err()).isEmpty();
-    assertThat(kept(ROOT)).isEmpty();
-    await().atMost(PATIENCE).until(() -> !safePoints().contains("backup-stream-rutile-"));
+    assertThat(metaValues(ROOT)).isEmpty();
+    await().atMost(TIMEOUT).until(() -> !safePoints().contains("backup-stream-rutile-"));
   }
 
   private String safePoints() {
     Cluster.Flags flags = new Cluster.Flags();
     flags.pd = List.of(cluster.endpoint());
     try (Cluster tool = new Cluster(flags)) {
-      return tool.pages().json("/pd/api/v1/gc/safepoint").toString();
+      return tool.http().json("/pd/api/v1/gc/safepoint").toString();
     }
   }
 
   @Test
-  void aRegionIsKnownByItsEpoch() {
+  void regionCheckpointRequiresAMatchingEpoch() {
     RegionInfo region =
         patiently(() -> PdClient.await(cluster.pdClient().getRegion(new byte[0]))).orElseThrow();
     long version = region.region().getRegionEpoch().getVersion();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> !checkpointError(region.region().getId(), version).hasNotLeader());
     assertThat(checkpointError(region.region().getId(), version + 1).hasEpochNotMatch()).isTrue();
     assertThat(checkpointError(999, version).hasNotLeader()).isTrue();
@@ -177,9 +177,9 @@ class LogBackupTest {
   }
 
   @Test
-  void whatTheStorageRefusesIsLoggedLater() throws IOException {
+  void failedFlushIsRetriedWhenStorageRecovers() throws IOException {
     long before = put("a");
-    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= before);
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= before);
     Path away = directory.resolve("away");
     Files.move(log, away);
     long meanwhile = put("b");
@@ -188,17 +188,17 @@ class LogBackupTest {
     assertThat(refused.getErrorMessage()).contains("NotFound");
     assertThat(globalCheckpoint()).isLessThan(meanwhile);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(run("status").out()).contains("has failed: ", "NotFound"));
     Files.move(away, log);
-    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= meanwhile);
-    assertThat(isDescribed("a", before)).isTrue();
-    assertThat(isDescribed("b", meanwhile)).isTrue();
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= meanwhile);
+    assertThat(isLogged("a", before)).isTrue();
+    assertThat(isLogged("b", meanwhile)).isTrue();
 
     // TiDB Operator flushes every store that it restarts, and warns about each failed result.
     assertThat(run("stop").err()).isEmpty();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> store().flushNow(FlushNowRequest.getDefaultInstance()).getResultsCount() == 0);
   }
 
@@ -207,7 +207,7 @@ class LogBackupTest {
   void abandonedLockIsResolved() {
     cluster.lock("abandoned".getBytes(StandardCharsets.UTF_8), Duration.ofSeconds(1));
     long later = put("b");
-    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= later);
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= later);
   }
 
   @Test
@@ -219,14 +219,14 @@ class LogBackupTest {
     assertThat(hold.find()).isTrue();
     assertThat(PdClient.await(cluster.pdClient().updateGcSafePoint(lost))).isLessThan(lost);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> {
           PdClient.await(cluster.pdClient().updateServiceGcSafePoint(hold.group(), 0, 0));
           return PdClient.await(cluster.pdClient().updateGcSafePoint(lost)) == lost;
         });
     cluster.splitAt("m");
 
-    await().atMost(PATIENCE).until(() -> run("status").exitCode() == 1);
+    await().atMost(TIMEOUT).until(() -> run("status").exitCode() == 1);
     assertThat(run("status").out()).contains("paused because of an error", "GC safe point " + lost);
   }
 
@@ -242,7 +242,7 @@ class LogBackupTest {
           .isEqualTo(UnsafeDestroyRangeResponse.getDefaultInstance());
     }
     long after = put("a");
-    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= after);
+    await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= after);
 
     assertThat(run("truncate", "--until", Long.toString(after)).out())
         .contains("truncated until", Long.toString(after));
@@ -258,15 +258,15 @@ class LogBackupTest {
    * Whether the log's metadata lists a file that covers this version. Also asserts that the data
    * files exist.
    */
-  private boolean isDescribed(String key, long commitTs) throws IOException {
+  private boolean isLogged(String key, long commitTs) throws IOException {
     byte[] version = KeyCodec.encode(key.getBytes(StandardCharsets.UTF_8), commitTs);
-    List<Path> descriptions;
+    List<Path> metadataFiles;
     try (Stream<Path> files = Files.list(log.resolve("v1/backupmeta"))) {
-      descriptions = files.toList();
+      metadataFiles = files.toList();
     }
-    for (Path description : descriptions) {
+    for (Path metadataFile : metadataFiles) {
       for (DataFileGroup group :
-          Metadata.parseFrom(Files.readAllBytes(description)).getFileGroupsList()) {
+          Metadata.parseFrom(Files.readAllBytes(metadataFile)).getFileGroupsList()) {
         assertThat(log.resolve(group.getPath())).exists();
         for (DataFileInfo file : group.getDataFilesInfoList()) {
           if (file.getCf().equals("write")

@@ -22,7 +22,7 @@ class MoveCommandTest {
        "security": {"encryption": {"data-encryption-method": "plaintext"}}}
       """;
 
-  private final Map<String, String> pages = new ConcurrentHashMap<>();
+  private final Map<String, String> responses = new ConcurrentHashMap<>();
   private HttpServer server;
   private String address = "";
 
@@ -32,7 +32,7 @@ class MoveCommandTest {
     server.createContext(
         "/",
         exchange -> {
-          String page = pages.get(exchange.getRequestURI().toString());
+          String page = responses.get(exchange.getRequestURI().toString());
           byte[] body = (page == null ? "\"not found\"" : page).getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(page == null ? 404 : 200, body.length);
           exchange.getResponseBody().write(body);
@@ -40,8 +40,8 @@ class MoveCommandTest {
         });
     server.start();
     address = "127.0.0.1:" + server.getAddress().getPort();
-    pages.put("/config", SETTINGS);
-    pages.put("/pd/api/v1/config/rules", "[{\"group_id\": \"pd\", \"id\": \"default\"}]");
+    responses.put("/config", SETTINGS);
+    responses.put("/pd/api/v1/config/rules", "[{\"group_id\": \"pd\", \"id\": \"default\"}]");
     stores("8.5.3");
   }
 
@@ -51,7 +51,7 @@ class MoveCommandTest {
   }
 
   private void stores(String version) {
-    pages.put(
+    responses.put(
         "/pd/api/v1/stores",
         """
         {"count": 2, "stores": [
@@ -65,26 +65,26 @@ class MoveCommandTest {
   }
 
   @Test
-  void aClusterThatFitsHasNothingInTheWay() {
+  void compatibleClusterHasNoBlockers() {
     CommandRun run = CommandRun.of("move", "--check", address);
     assertThat(run.err()).isEmpty();
     assertThat(run.out().strip()).isEqualTo("no blockers found");
     assertThat(run.exitCode()).isZero();
 
-    pages.put("/config", SETTINGS.replace("\"api-version\": 1", "\"api-version\": 2"));
+    responses.put("/config", SETTINGS.replace("\"api-version\": 1", "\"api-version\": 2"));
     assertThat(CommandRun.of("move", "--check", address).out())
         .contains("new stores need storage.api-version = 2");
 
-    pages.put("/config", "{\"coprocessor\": {\"consistency-check-method\": \"raw\"}}");
+    responses.put("/config", "{\"coprocessor\": {\"consistency-check-method\": \"raw\"}}");
     assertThat(CommandRun.of("move", "--check", address).out())
         .contains("new stores need coprocessor.consistency-check-method = raw");
   }
 
   @Test
-  void whatIsInTheWayIsNamed() {
+  void checkListsEveryBlocker() {
     stores("5.4.0");
-    pages.put("/config", SETTINGS.replace("plaintext", "aes256-ctr"));
-    pages.put(
+    responses.put("/config", SETTINGS.replace("plaintext", "aes256-ctr"));
+    responses.put(
         "/pd/api/v1/config/rules", "[{\"group_id\": \"g\", \"id\": \"w\", \"is_witness\": true}]");
     CommandRun run = CommandRun.of("move", "--check", address);
     assertThat(run.exitCode()).isOne();
@@ -98,7 +98,7 @@ class MoveCommandTest {
   void progressCountsReplicasAndLeaders() {
     assertThat(CommandRun.of("move", "--progress", address).out().strip())
         .isEqualTo("on Rutile: 10 of 40 replicas, 2 of 12 leaders");
-    pages.put(
+    responses.put(
         "/pd/api/v1/stores/progress?action=removing",
         "{\"action\": \"removing\", \"progress\": 0.25, \"current_speed\": 1, \"left_seconds\":"
             + " 90}");
@@ -107,7 +107,7 @@ class MoveCommandTest {
   }
 
   @Test
-  void aPdThatDoesNotAnswerIsAnErrorInWords() throws Exception {
+  void unreachablePdIsReported() throws Exception {
     // Bind without listening: a released port could be taken by another process.
     try (Socket held = new Socket()) {
       held.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

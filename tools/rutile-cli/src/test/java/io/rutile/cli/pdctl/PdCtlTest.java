@@ -75,7 +75,7 @@ class PdCtlTest {
 
   private static String run(String line) {
     try (PdHttp http = new PdHttp(pd.clientUrl(), null)) {
-      return VerbTable.all().run(http, List.of(line.split(" ")));
+      return SubcommandTable.all().run(http, List.of(line.split(" ")));
     }
   }
 
@@ -84,7 +84,7 @@ class PdCtlTest {
   }
 
   @Test
-  void durationsAndTimesAreReadAsPeopleWriteThem() {
+  void parsesHumanReadableDurationsAndTimes() {
     assertThat(Arguments.seconds("1h30m")).isEqualTo(Arguments.seconds("5400")).isEqualTo(5400);
     assertThat(Arguments.epochMillis("1970-01-01T01:01+01:00")).isEqualTo(60_000);
     assertThatThrownBy(() -> run("scheduler pause all soon"))
@@ -130,7 +130,7 @@ class PdCtlTest {
   }
 
   @Test
-  void changesWhatCanBeChanged() {
+  void changesConfigStoresAndSchedulers() {
     assertThat(run("config set leader-schedule-limit 7")).startsWith("Success!");
     assertThat(json("config show").get("schedule").get("leader-schedule-limit").asInt())
         .isEqualTo(7);
@@ -164,7 +164,7 @@ class PdCtlTest {
   }
 
   @Test
-  void changesHowASchedulerIsSetInPdsOrderOfWords() {
+  void schedulerConfigUsesPdsArgumentOrder() {
     String balance = "scheduler config balance-leader-scheduler";
     assertThat(run(balance + " set batch 6")).startsWith("Success!");
     assertThat(json(balance).get("batch").asInt()).isEqualTo(6);
@@ -180,7 +180,7 @@ class PdCtlTest {
 
   /** Subcommand options pass through picocli in any position, with or without {@code =}. */
   @Test
-  void takesOptionsOfVerbsOnTheCommandLine() {
+  void acceptsSubcommandOptionsOnTheCommandLine() {
     Path file = directory.resolve("all.json");
     for (String line :
         List.of(
@@ -200,7 +200,7 @@ class PdCtlTest {
   }
 
   @Test
-  void refusesWhatAVerbDoesNotTake() {
+  void rejectsUnexpectedArguments() {
     assertThatThrownBy(() -> run("store 1 2")).hasMessageContaining("usage: store");
     assertThatThrownBy(() -> run("cluster now")).hasMessageContaining("usage: cluster");
     assertThatThrownBy(() -> run("store delete 1 --now")).hasMessageContaining("--now");
@@ -209,7 +209,7 @@ class PdCtlTest {
   }
 
   @Test
-  void filtersAnswersByJq() {
+  void filtersResponsesWithJq() {
     assertThat(run("region --jq=.regions[]|{id,peers:(.peers|length)}"))
         .isEqualTo("{\"id\":2,\"peers\":1}");
     assertThat(run("store --jq .stores[].store|.id,.address")).isEqualTo("1\n\"127.0.0.1:20160\"");
@@ -223,7 +223,7 @@ class PdCtlTest {
   }
 
   @Test
-  void keepsRulesInFiles() throws Exception {
+  void exportsAndImportsPlacementRules() throws Exception {
     Path file = directory.resolve("rules.json");
     assertThat(run("config placement-rules load --out=" + file)).contains("saved");
     String rules = Files.readString(file);
@@ -242,7 +242,7 @@ class PdCtlTest {
   }
 
   @Test
-  void saysWhatIsWrong() {
+  void errorsNameTheirCause() {
     assertThatThrownBy(() -> run("store 99"))
         .hasMessageContaining("[404]")
         .hasMessageContaining("99");
@@ -277,7 +277,7 @@ class PdCtlTest {
     Path history = directory.resolve("history");
     try (Terminal terminal = new DumbTerminal(new ByteArrayInputStream(lines), out);
         PdHttp http = new PdHttp(pd.clientUrl(), null)) {
-      new Shell(VerbTable.all(), http).run(terminal, history);
+      new Shell(SubcommandTable.all(), http).run(terminal, history);
     }
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("max_peer_count")
@@ -293,7 +293,7 @@ class PdCtlTest {
     Path home = directory.resolve("missing");
     try (Terminal terminal = new DumbTerminal(new ByteArrayInputStream(lines), out);
         PdHttp http = new PdHttp(pd.clientUrl(), null)) {
-      new Shell(VerbTable.all(), http).run(terminal, home.resolve("history"));
+      new Shell(SubcommandTable.all(), http).run(terminal, home.resolve("history"));
     }
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("max_peer_count");
     assertThat(home).doesNotExist();
@@ -304,13 +304,13 @@ class PdCtlTest {
     byte[] key = new byte[12];
     new Random(seed).nextBytes(key);
     String hex = HexFormat.of().formatHex(key);
-    List<URI> asked = new CopyOnWriteArrayList<>();
+    List<URI> requests = new CopyOnWriteArrayList<>();
     HttpServer recorder =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     recorder.createContext(
         "/",
         exchange -> {
-          asked.add(exchange.getRequestURI());
+          requests.add(exchange.getRequestURI());
           exchange.sendResponseHeaders(200, -1);
           exchange.close();
         });
@@ -319,10 +319,10 @@ class PdCtlTest {
       for (String format : List.of("hex", "encode")) {
         String text = format.equals("hex") ? hex : HexFormat.of().withPrefix("\\x").formatHex(key);
         String flag = "--format=" + format;
-        VerbTable.all().run(http, List.of("region", "key", flag, text));
-        assertThat(asked.getLast()).hasPath("/pd/api/v1/region/key/" + hex);
-        VerbTable.all().run(http, List.of("region", "keys", flag, text, text));
-        assertThat(asked.getLast()).hasParameter("key", hex).hasParameter("end_key", hex);
+        SubcommandTable.all().run(http, List.of("region", "key", flag, text));
+        assertThat(requests.getLast()).hasPath("/pd/api/v1/region/key/" + hex);
+        SubcommandTable.all().run(http, List.of("region", "keys", flag, text, text));
+        assertThat(requests.getLast()).hasParameter("key", hex).hasParameter("end_key", hex);
 
         run("scheduler add scatter-range %s %s %s r".formatted(flag, text, text + text));
         assertThat(run("scheduler config scatter-range-r"))

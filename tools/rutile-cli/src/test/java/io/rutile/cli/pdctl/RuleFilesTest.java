@@ -55,7 +55,7 @@ class RuleFilesTest {
           "count": 3,       | "id": "hdd",      | line 3, column 7: Duplicate Object property "id"
           "count": 3,       | // three replicas | line 3, column 3: Unexpected character
           """)
-  void aMistakeIsOneLineThatSaysWhere(String right, String wrong, String message) {
+  void mistakeGivesAOneLineErrorWithItsPosition(String right, String wrong, String message) {
     assertThatThrownBy(() -> read(RULES.replace(right, wrong), UTF_8))
         .hasMessageContainingAll("rules.json", message)
         .hasMessageNotContaining("\n");
@@ -67,7 +67,7 @@ class RuleFilesTest {
   }
 
   @Test
-  void aFieldThatResemblesNoneIsOnlyReported() throws IOException {
+  void unknownFieldThatIsNotATypoIsOnlyReported() throws IOException {
     assertThat(read(RULES.replace("\"count\"", "\"comment\": 1, \"count\""), UTF_8).ignored())
         .containsExactly(new UnknownField(3, "comment", null));
   }

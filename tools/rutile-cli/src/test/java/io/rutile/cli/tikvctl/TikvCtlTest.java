@@ -113,7 +113,7 @@ class TikvCtlTest {
     return CommandRun.of(all);
   }
 
-  private String done(String... words) {
+  private String succeeds(String... words) {
     CommandRun run = run(words);
     assertThat(run.err()).isEmpty();
     assertThat(run.exitCode()).isZero();
@@ -122,17 +122,17 @@ class TikvCtlTest {
 
   @Test
   void recordsAndLogsArePrinted() {
-    assertThat(done("show-cluster-id")).isEqualTo("cluster-id: 77\n");
-    assertThat(done("store")).startsWith("store id: 1\n");
-    assertThat(done("bad-regions")).isEqualTo("all regions are healthy\n");
-    assertThat(done("raft", "region", "-r", "2"))
+    assertThat(succeeds("show-cluster-id")).isEqualTo("cluster-id: 77\n");
+    assertThat(succeeds("store")).startsWith("store id: 1\n");
+    assertThat(succeeds("bad-regions")).isEqualTo("all regions are healthy\n");
+    assertThat(succeeds("raft", "region", "-r", "2"))
         .contains("\"applied_index\": 5", "\"last_index\": 6", "\"store_id\": 7")
-        .isEqualTo(done("raft", "region", "--all-regions"));
-    assertThat(done("raft", "log", "-r", "2", "-i", "6"))
+        .isEqualTo(succeeds("raft", "region", "--all-regions"));
+    assertThat(succeeds("raft", "log", "-r", "2", "-i", "6"))
         .isEqualTo(
             "region id: 2\nlog index: 6\nterm: 6\ntype: EntryNormal\nmsg len: 4\n"
                 + "header {\n  region_id: 2\n}\n");
-    assertThat(done("raft", "log", "-r", "2", "-i", "6", "--binary"))
+    assertThat(succeeds("raft", "log", "-r", "2", "-i", "6", "--binary"))
         .endsWith("data: \\n\\002\\010\\002\n");
     assertThat(run("raft", "log", "-r", "2", "-i", "7").err())
         .isEqualTo("rutile: region 2 has no Raft log entry 7\n");
@@ -144,15 +144,15 @@ class TikvCtlTest {
   void dataIsPrinted() {
     String writes = "\twrite cf value: type: Put start_ts: 10 commit_ts: 20 short_value: value\n";
     String values = "\tdefault cf value: start_ts: 10 value: \\000x\\n\n";
-    assertThat(done("mvcc", "-k", KEY)).isEqualTo("key: " + KEY + "\n" + writes + values);
-    assertThat(done("scan", "-f", "z", "--limit", "5", "--show-cf", "write"))
+    assertThat(succeeds("mvcc", "-k", KEY)).isEqualTo("key: " + KEY + "\n" + writes + values);
+    assertThat(succeeds("scan", "-f", "z", "--limit", "5", "--show-cf", "write"))
         .isEqualTo("key: " + KEY + "\n" + writes);
-    assertThat(done("scan", "-f", "z", "--limit", "5", "--commit-ts", "21")).isEmpty();
+    assertThat(succeeds("scan", "-f", "z", "--limit", "5", "--commit-ts", "21")).isEmpty();
     String version = KEY + KeyText.escape(KeyCodec.appendTimestamp(new byte[0], 10));
-    assertThat(done("print", "-c", "default", "-k", version)).isEqualTo("value: \\000x\\n\n");
-    assertThat(done("raw-scan", "--limit", "5"))
+    assertThat(succeeds("print", "-c", "default", "-k", version)).isEqualTo("value: \\000x\\n\n");
+    assertThat(succeeds("raw-scan", "--limit", "5"))
         .isEqualTo("key: \"" + version + "\", value: \"\\000x\\n\"\nTotal scanned keys: 1\n");
-    assertThat(done("size", "-r", "2", "-c", "write"))
+    assertThat(succeeds("size", "-r", "2", "-c", "write"))
         .matches("region id: 2\ncf write region size: \\d+ B\n");
     assertThat(run("mvcc", "-k", "abc").err())
         .isEqualTo("rutile: --key must start with the data key prefix \"z\"\n");
@@ -161,7 +161,7 @@ class TikvCtlTest {
   }
 
   @Test
-  void recordsWhoseValuesAreLostGo() {
+  void recoverMvccRemovesRecordsWithMissingValues() {
     byte[] key = KeyCodec.dataKey(KeyCodec.encode(VALUE));
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
         WriteBatch batch = engine.newWriteBatch()) {
@@ -173,12 +173,12 @@ class TikvCtlTest {
     }
     String lost = "write cf " + KeyText.escape(KeyCodec.appendTimestamp(key, 30));
     String over = "lock cf " + KeyText.escape(key) + ": stale lock of a finished transaction\n";
-    assertThat(done("recover-mvcc", "--all-regions", "--read-only"))
+    assertThat(succeeds("recover-mvcc", "--all-regions", "--read-only"))
         .isEqualTo(
             lost + ": value is missing from the default CF\n" + over + "records to remove: 2\n");
-    assertThat(done("recover-mvcc", "-r", "2")).endsWith("records removed: 2\n");
-    assertThat(done("recover-mvcc", "-r", "2")).isEqualTo("records removed: 0\n");
-    assertThat(done("region-properties", "-r", "2"))
+    assertThat(succeeds("recover-mvcc", "-r", "2")).endsWith("records removed: 2\n");
+    assertThat(succeeds("recover-mvcc", "-r", "2")).isEqualTo("records removed: 0\n");
+    assertThat(succeeds("region-properties", "-r", "2"))
         .startsWith(
             "mvcc.min_ts: 20\nmvcc.max_ts: 60\nmvcc.num_rows: 1\nmvcc.num_puts: 2\n"
                 + "mvcc.num_deletes: 1\nmvcc.num_versions: 3\nmvcc.max_row_versions: 3\n");
@@ -208,11 +208,11 @@ class TikvCtlTest {
   }
 
   @Test
-  void aDamagedDataFileIsNamed() throws IOException {
+  void badSstsListsACorruptFile() throws IOException {
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks())) {
       engine.flush();
     }
-    assertThat(done("bad-ssts")).isEqualTo("no corrupt SST files found\n");
+    assertThat(succeeds("bad-ssts")).isEqualTo("no corrupt SST files found\n");
     try (DirectoryStream<Path> files = Files.newDirectoryStream(config().engineDir(), "*.sst")) {
       Path file = files.iterator().next();
       byte[] bytes = Files.readAllBytes(file);
@@ -225,27 +225,29 @@ class TikvCtlTest {
   }
 
   @Test
-  void lostStoresAreRemovedAndTheLogIsCut() {
+  void unsafeRecoverRemovesFailedStoresAndUnappliedEntries() {
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "5,7").exitCode())
         .as("which regions has to be said")
         .isEqualTo(2);
-    assertThat(done("unsafe-recover", "remove-fail-stores", "-s", "5,7", "--all-regions"))
+    assertThat(succeeds("unsafe-recover", "remove-fail-stores", "-s", "5,7", "--all-regions"))
         .isEqualTo(
             "region 2: [3@1 Voter, 4@5 Voter, 6@7 Voter] -> [3@1 Voter]\n"
                 + "removed the failed stores from 1 regions\n");
-    assertThat(done("raft", "region", "-r", "2")).doesNotContain("\"store_id\": 7");
-    assertThat(done("unsafe-recover", "drop-unapplied-raftlog", "-r", "2"))
+    assertThat(succeeds("raft", "region", "-r", "2")).doesNotContain("\"store_id\": 7");
+    assertThat(succeeds("unsafe-recover", "drop-unapplied-raftlog", "-r", "2"))
         .isEqualTo(
             "region 2: no unapplied Raft log entries\n"
                 + "dropped the unapplied Raft log entries of 1 regions\n");
-    assertThat(done("raft", "region", "-r", "2")).contains("\"last_index\": 5", "\"commit\": 5");
+    assertThat(succeeds("raft", "region", "-r", "2"))
+        .contains("\"last_index\": 5", "\"commit\": 5");
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "1", "--all-regions").err())
         .isEqualTo("rutile: store 1 is the local store and cannot be listed as failed\n");
-    assertThat(done("tombstone", "-r", "2", "--force")).isEqualTo("set 1 regions to tombstone\n");
-    assertThat(done("raft", "region", "--all-regions")).contains("\"state\": \"Tombstone\"");
-    assertThat(done("raft", "region", "--all-regions", "--skip-tombstone"))
+    assertThat(succeeds("tombstone", "-r", "2", "--force"))
+        .isEqualTo("set 1 regions to tombstone\n");
+    assertThat(succeeds("raft", "region", "--all-regions")).contains("\"state\": \"Tombstone\"");
+    assertThat(succeeds("raft", "region", "--all-regions", "--skip-tombstone"))
         .doesNotContain("Tombstone");
-    assertThat(done("raw-scan")).isEqualTo("Total scanned keys: 0\n");
+    assertThat(succeeds("raw-scan")).isEqualTo("Total scanned keys: 0\n");
   }
 
   @Test
@@ -299,15 +301,17 @@ class TikvCtlTest {
     }
     String text = KeyText.escape(key);
     String version = KeyText.escape(KeyCodec.appendTimestamp(key, 30));
-    assertThat(done("mvcc", "-k", text)).contains("commit_ts: 30");
-    assertThat(done("scan", "-f", text, "--limit", "1")).startsWith("key: " + text + "\n");
-    assertThat(done("print", "-c", "write", "-k", version)).contains("value");
-    assertThat(done("raw-scan", "--cf", "write", "--from", text, "--limit", "1")).contains(version);
-    assertThat(done("range-properties", "--start", HexFormat.of().formatHex(encoded)))
+    assertThat(succeeds("mvcc", "-k", text)).contains("commit_ts: 30");
+    assertThat(succeeds("scan", "-f", text, "--limit", "1")).startsWith("key: " + text + "\n");
+    assertThat(succeeds("print", "-c", "write", "-k", version)).contains("value");
+    assertThat(succeeds("raw-scan", "--cf", "write", "--from", text, "--limit", "1"))
+        .contains(version);
+    assertThat(succeeds("range-properties", "--start", HexFormat.of().formatHex(encoded)))
         .contains("mvcc.num_rows: 1\n");
-    assertThat(done("--encode", KeyText.escape(user))).isEqualTo(KeyText.escape(encoded) + "\n");
+    assertThat(succeeds("--encode", KeyText.escape(user)))
+        .isEqualTo(KeyText.escape(encoded) + "\n");
     for (String form : List.of(KeyText.escape(encoded), text, version)) {
-      assertThat(done("--decode", form)).isEqualTo(KeyText.escape(user) + "\n");
+      assertThat(succeeds("--decode", form)).isEqualTo(KeyText.escape(user) + "\n");
     }
   }
 }

@@ -10,9 +10,9 @@ public final class PdCtlProbe {
   /** Each subcommand, alone and with each of its flags. */
   public static List<String> subcommandsAndFlags() {
     List<String> names = new ArrayList<>();
-    for (Verb verb : VerbTable.all().verbs()) {
-      names.add(verb.words());
-      verb.options().keySet().forEach(flag -> names.add(verb.words() + " --" + flag));
+    for (Subcommand subcommand : SubcommandTable.all().subcommands()) {
+      names.add(subcommand.words());
+      subcommand.options().keySet().forEach(flag -> names.add(subcommand.words() + " --" + flag));
     }
     return names;
   }

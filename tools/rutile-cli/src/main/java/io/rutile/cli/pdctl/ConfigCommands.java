@@ -4,19 +4,19 @@ import io.rutile.base.text.Texts;
 import java.util.Map;
 
 /** Subcommands for PD's configuration. */
-final class ConfigVerbs {
+final class ConfigCommands {
   private static final String CONFIG = "/pd/api/v1/config";
   private static final String PROPERTY = CONFIG + "/label-property";
 
-  private ConfigVerbs() {}
+  private ConfigCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add(
             "config show",
             "",
             "show the scheduling and replication configuration",
-            ConfigVerbs::show)
+            ConfigCommands::show)
         .add("config show all", "", "show the entire configuration", (pd, a) -> pd.get(CONFIG))
         .add(
             "config show schedule",
@@ -57,7 +57,7 @@ final class ConfigVerbs {
             "config set replication-mode",
             "majority|dr-auto-sync [<item> <value>]",
             "set the replication mode or a dr-auto-sync item",
-            ConfigVerbs::replicationMode)
+            ConfigCommands::replicationMode)
         .add(
             "config set cluster-version",
             "<version>",

@@ -20,8 +20,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that restore data to an earlier version. */
-final class FlashbackVerbs {
-  private FlashbackVerbs() {}
+final class FlashbackCommands {
+  private FlashbackCommands() {}
 
   @Command(
       name = "flashback",
@@ -117,7 +117,7 @@ final class FlashbackVerbs {
     private List<KeyRange> listed(PdClient pd, Set<Long> ids) {
       List<KeyRange> sorted =
           ids.stream()
-              .map(id -> Led.region(pd, id).region())
+              .map(id -> RegionLeader.region(pd, id).region())
               .map(region ->
                   new KeyRange(
                       region.getStartKey().toByteArray(), region.getEndKey().toByteArray()))

@@ -12,32 +12,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The table of all subcommands. The longest name that is a prefix of the input wins. */
-final class VerbTable {
-  private final Map<String, Verb> verbs = new TreeMap<>();
+final class SubcommandTable {
+  private final Map<String, Subcommand> subcommands = new TreeMap<>();
 
-  static VerbTable all() {
-    VerbTable table = new VerbTable();
-    ClusterVerbs.addTo(table);
-    StoreVerbs.addTo(table);
-    RegionVerbs.addTo(table);
-    OperatorVerbs.addTo(table);
-    SchedulerVerbs.addTo(table);
-    ConfigVerbs.addTo(table);
-    RuleVerbs.addTo(table);
-    UnsafeVerbs.addTo(table);
-    AccessVerbs.addTo(table);
+  static SubcommandTable all() {
+    SubcommandTable table = new SubcommandTable();
+    ClusterCommands.addTo(table);
+    StoreCommands.addTo(table);
+    RegionCommands.addTo(table);
+    OperatorCommands.addTo(table);
+    SchedulerCommands.addTo(table);
+    ConfigCommands.addTo(table);
+    RuleCommands.addTo(table);
+    UnsafeCommands.addTo(table);
+    AccessCommands.addTo(table);
     return table;
   }
 
-  VerbTable add(String words, String arguments, String help, Verb.Action action) {
-    if (verbs.putIfAbsent(words, new Verb(words, arguments, help, action)) != null) {
+  SubcommandTable add(String words, String arguments, String help, Subcommand.Action action) {
+    if (subcommands.putIfAbsent(words, new Subcommand(words, arguments, help, action)) != null) {
       throw new IllegalArgumentException("duplicate subcommand " + words);
     }
     return this;
   }
 
-  Collection<Verb> verbs() {
-    return verbs.values();
+  Collection<Subcommand> subcommands() {
+    return subcommands.values();
   }
 
   /**
@@ -47,12 +47,12 @@ final class VerbTable {
    */
   String run(PdHttp pd, List<String> words) {
     for (int length = words.size(); length > 0; length--) {
-      Verb verb = find(words.subList(0, length));
-      if (verb != null) {
-        Arguments arguments = new Arguments(verb, words.subList(length, words.size()));
-        String answer = verb.action().run(pd, arguments);
+      Subcommand subcommand = find(words.subList(0, length));
+      if (subcommand != null) {
+        Arguments arguments = new Arguments(subcommand, words.subList(length, words.size()));
+        String response = subcommand.action().run(pd, arguments);
         String query = arguments.option("jq", "");
-        return query.isEmpty() ? answer : JsonFilter.apply(query, answer);
+        return query.isEmpty() ? response : JsonFilter.apply(query, response);
       }
     }
     throw new PdCtlException(
@@ -65,42 +65,43 @@ final class VerbTable {
   private String advice(List<String> words) {
     for (int length = words.size(); length > 0; length--) {
       String typed = String.join(" ", words.subList(0, length));
-      Set<String> known = beginnings(length);
+      Set<String> known = prefixes(length);
       if (known.contains(typed)) {
         return "see pd-ctl help " + words.getFirst();
       }
-      String meant = Nearest.to(typed, known);
-      if (meant != null) {
-        return "did you mean " + meant + "?";
+      String suggestion = Nearest.to(typed, known);
+      if (suggestion != null) {
+        return "did you mean " + suggestion + "?";
       }
     }
     return "see pd-ctl help";
   }
 
   /** Returns the first {@code length} words of each subcommand that has at least that many. */
-  private Set<String> beginnings(int length) {
-    return verbs.keySet().stream()
+  private Set<String> prefixes(int length) {
+    return subcommands.keySet().stream()
         .map(words -> List.of(words.split(" ")))
         .filter(words -> words.size() >= length)
         .map(words -> String.join(" ", words.subList(0, length)))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private @Nullable Verb find(List<String> words) {
-    return verbs.get(String.join(" ", words));
+  private @Nullable Subcommand find(List<String> words) {
+    return subcommands.get(String.join(" ", words));
   }
 
   /**
    * Returns the help for the subcommands that begin with {@code first}, or for all if none does.
    */
   String help(String first) {
-    List<Verb> wanted =
-        verbs.values().stream()
-            .filter(verb -> verb.words().equals(first) || verb.words().startsWith(first + " "))
+    List<Subcommand> wanted =
+        subcommands.values().stream()
+            .filter(subcommand ->
+                subcommand.words().equals(first) || subcommand.words().startsWith(first + " "))
             .toList();
     StringBuilder text = new StringBuilder();
-    for (Verb verb : wanted.isEmpty() ? verbs.values() : wanted) {
-      text.append(Texts.format("  %-70s %s%n", verb.usage(), verb.help()));
+    for (Subcommand subcommand : wanted.isEmpty() ? subcommands.values() : wanted) {
+      text.append(Texts.format("  %-70s %s%n", subcommand.usage(), subcommand.help()));
     }
     return text.toString().stripTrailing();
   }

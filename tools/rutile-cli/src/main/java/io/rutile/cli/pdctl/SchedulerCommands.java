@@ -5,15 +5,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Subcommands for schedulers. */
-final class SchedulerVerbs {
+final class SchedulerCommands {
   private static final String SCHEDULERS = "/pd/api/v1/schedulers";
   private static final String SETTINGS = "/pd/api/v1/scheduler-config";
 
   private static final String GRANT_HOT = "grant-hot-region-scheduler";
 
-  private SchedulerVerbs() {}
+  private SchedulerCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add(
             "scheduler show",
@@ -25,22 +25,22 @@ final class SchedulerVerbs {
             "scheduler add",
             "<name> [<store id>]",
             "add a scheduler, or add a store to one",
-            SchedulerVerbs::add)
+            SchedulerCommands::add)
         .add(
             "scheduler add scatter-range",
             "<start key> <end key> <name> [--format=raw|encode|hex]",
             "add a scheduler that spreads a key range's regions across stores",
-            SchedulerVerbs::addRange)
+            SchedulerCommands::addRange)
         .add(
             "scheduler add shuffle-hot-region-scheduler",
             "[<limit>]",
             "add a scheduler that moves hot regions at random",
-            SchedulerVerbs::addShuffleHot)
+            SchedulerCommands::addShuffleHot)
         .add(
             "scheduler add " + GRANT_HOT,
             "<leader store id> <store id>,...",
             "add a scheduler that moves hot regions to the given stores",
-            SchedulerVerbs::addGrantHot)
+            SchedulerCommands::addGrantHot)
         .add(
             "scheduler remove",
             "<name>[-<store id>]",
@@ -65,11 +65,11 @@ final class SchedulerVerbs {
             "scheduler config",
             "<name> [set|add-store|delete-store <item or store id> [<value>]]",
             "show or change a scheduler's configuration",
-            SchedulerVerbs::config);
+            SchedulerCommands::config);
   }
 
   private static String config(PdHttp pd, Arguments arguments) {
-    String page = SETTINGS + "/" + PdHttp.encode(arguments.text(0));
+    String path = SETTINGS + "/" + PdHttp.encode(arguments.text(0));
     String action = arguments.text(1, "list");
     int wanted =
         switch (action) {
@@ -78,19 +78,19 @@ final class SchedulerVerbs {
           default -> 3;
         };
     if (arguments.count() != wanted) {
-      throw arguments.wrong();
+      throw arguments.usageError();
     }
     return switch (action) {
-      case "list", "show" -> pd.get(page + "/list");
+      case "list", "show" -> pd.get(path + "/list");
       case "set" ->
           pd.post(
-              page + "/config",
+              path + "/config",
               arguments.text(0).equals(GRANT_HOT)
                   ? grantHot(arguments.text(2), arguments.text(3))
                   : Map.of(arguments.text(2), arguments.text(3)));
-      case "add-store" -> pd.post(page + "/config", Map.of("store_id", arguments.number(2)));
-      case "delete-store" -> pd.delete(page + "/delete/" + arguments.number(2));
-      default -> throw arguments.wrong();
+      case "add-store" -> pd.post(path + "/config", Map.of("store_id", arguments.number(2)));
+      case "delete-store" -> pd.delete(path + "/delete/" + arguments.number(2));
+      default -> throw arguments.usageError();
     };
   }
 

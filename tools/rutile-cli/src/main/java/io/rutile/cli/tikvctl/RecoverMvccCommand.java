@@ -35,11 +35,11 @@ import picocli.CommandLine.ParentCommand;
     description =
         "Removes MVCC records whose values are missing. Run it on every store of a"
             + " region before restarting any of them.")
-final class RecoverMvccVerb implements Callable<Integer> {
+final class RecoverMvccCommand implements Callable<Integer> {
   @ParentCommand TikvCtlCommand ctl;
 
   @ArgGroup(multiplicity = "1")
-  SurgeryVerbs.Regions regions = new SurgeryVerbs.Regions();
+  SurgeryCommands.Regions regions = new SurgeryCommands.Regions();
 
   @Option(
       names = "--read-only",
@@ -81,7 +81,7 @@ final class RecoverMvccVerb implements Callable<Integer> {
         for (boolean valid = locks.seekToFirst(); valid; valid = locks.next()) {
           String reason =
               LockCodec.decode(locks.value()) instanceof Lock lock
-                  ? uselessness(engine, locks.key(), lock)
+                  ? removalReason(engine, locks.key(), lock)
                   : null;
           if (reason != null) {
             remove(removals, Cf.LOCK, locks.key(), reason);
@@ -98,7 +98,7 @@ final class RecoverMvccVerb implements Callable<Integer> {
     return engine.get(Cf.DEFAULT, KeyCodec.appendTimestamp(row, startTs)) == null;
   }
 
-  private static @Nullable String uselessness(KvEngine engine, byte[] row, Lock lock) {
+  private static @Nullable String removalReason(KvEngine engine, byte[] row, Lock lock) {
     if (lock.type() == LockType.PUT
         && lock.shortValue() == null
         && isLost(engine, row, lock.startTs())) {

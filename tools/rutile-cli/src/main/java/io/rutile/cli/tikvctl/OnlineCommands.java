@@ -15,8 +15,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that need a running store. */
-final class RunningVerbs {
-  private RunningVerbs() {}
+final class OnlineCommands {
+  private OnlineCommands() {}
 
   /** {@code metrics}. */
   @Command(
@@ -144,17 +144,17 @@ final class RunningVerbs {
 
     @Override
     public Integer call() {
-      Led led = ctl.withPd(pd -> Led.find(pd, region));
-      if (led == null) {
+      RegionLeader leader = ctl.withPd(pd -> RegionLeader.find(pd, region));
+      if (leader == null) {
         throw new TikvCtlException("region " + region + " has no leader");
       }
       return ctl.withChannels(channels -> {
         SplitRegionRequest request =
             SplitRegionRequest.newBuilder()
-                .setContext(led.context())
+                .setContext(leader.context())
                 .addSplitKeys(ByteString.copyFrom(KeyText.unescape(key)))
                 .build();
-        SplitRegionResponse split = led.store(channels).tikv(tikv -> tikv.splitRegion(request));
+        SplitRegionResponse split = leader.store(channels).tikv(tikv -> tikv.splitRegion(request));
         if (split.hasRegionError()) {
           throw new TikvCtlException(
               "failed to split region " + region + ": " + split.getRegionError().getMessage());

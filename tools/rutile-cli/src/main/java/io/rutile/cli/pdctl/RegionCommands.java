@@ -4,17 +4,18 @@ import java.util.HexFormat;
 import tools.jackson.databind.JsonNode;
 
 /** Subcommands for regions. */
-final class RegionVerbs {
+final class RegionCommands {
   private static final String V1 = "/pd/api/v1";
   private static final String REGIONS = V1 + "/regions";
 
   private static final int SCAN_LIMIT = 1024;
 
-  private RegionVerbs() {}
+  private RegionCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
-        .add("region", "[<id>] [--jq=QUERY]", "show all regions, or one by ID", RegionVerbs::show)
+        .add(
+            "region", "[<id>] [--jq=QUERY]", "show all regions, or one by ID", RegionCommands::show)
         .add(
             "region key",
             "[--format=raw|encode|hex] <key>",
@@ -87,10 +88,10 @@ final class RegionVerbs {
     StringBuilder all = new StringBuilder();
     String start = "";
     do {
-      String page = REGIONS + "/key?format=hex&key=" + start + "&limit=" + SCAN_LIMIT;
-      JsonNode piece = pd.json(page);
-      all.append(all.isEmpty() ? "" : "\n").append(PdHttp.indented(piece.toString()));
-      JsonNode regions = piece.path("regions");
+      String path = REGIONS + "/key?format=hex&key=" + start + "&limit=" + SCAN_LIMIT;
+      JsonNode batch = pd.json(path);
+      all.append(all.isEmpty() ? "" : "\n").append(PdHttp.indented(batch.toString()));
+      JsonNode regions = batch.path("regions");
       start = regions.isEmpty() ? "" : regions.get(regions.size() - 1).path("end_key").asString("");
     } while (!start.isEmpty());
     return all.toString();
@@ -99,13 +100,13 @@ final class RegionVerbs {
   private static String traffic(PdHttp pd, Arguments arguments, String direction) {
     boolean named = arguments.has(0) && !Character.isDigit(arguments.text(0).charAt(0));
     String by = named ? arguments.text(0) : "byte";
-    String page =
+    String path =
         switch (by) {
           case "byte" -> direction + "flow";
           case "query" -> direction + "query";
-          default -> throw arguments.wrong();
+          default -> throw arguments.usageError();
         };
-    return pd.get(REGIONS + "/" + page + "?limit=" + arguments.text(named ? 1 : 0, "16"));
+    return pd.get(REGIONS + "/" + path + "?limit=" + arguments.text(named ? 1 : 0, "16"));
   }
 
   private static String hex(Arguments arguments, String key) {

@@ -10,8 +10,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that print a store's identity and check its integrity. */
-final class IdentityVerbs {
-  private IdentityVerbs() {}
+final class IdentityCommands {
+  private IdentityCommands() {}
 
   /** {@code bad-regions}. */
   @Command(
@@ -40,23 +40,23 @@ final class IdentityVerbs {
       description =
           "Checks all SST files of a stopped store, even one that fails to start, and"
               + " lists the corrupt and missing ones.")
-  static final class BadFiles implements Callable<Integer> {
+  static final class BadSsts implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
     @Override
     public Integer call() {
-      Map<Path, String> damaged =
+      Map<Path, String> corrupt =
           FileCheck.corruptFiles(
               ctl.loaded().engineDir(), FileEncryption.engineKeys(ctl.loaded(), Clock.system()));
-      damaged.forEach((file, reason) -> ctl.print(file + ": " + reason));
+      corrupt.forEach((file, reason) -> ctl.print(file + ": " + reason));
       ctl.print(
-          damaged.isEmpty()
+          corrupt.isEmpty()
               ? "no corrupt SST files found"
               : "corrupt files: "
-                  + damaged.size()
+                  + corrupt.size()
                   + "; restart this store with an empty data directory to rebuild its replicas"
                   + " from other stores");
-      return damaged.isEmpty() ? 0 : 1;
+      return corrupt.isEmpty() ? 0 : 1;
     }
   }
 

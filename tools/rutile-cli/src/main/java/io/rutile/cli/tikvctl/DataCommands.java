@@ -11,8 +11,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that inspect raw engine data. */
-final class DataVerbs {
-  private DataVerbs() {}
+final class DataCommands {
+  private DataCommands() {}
 
   /** {@code size}. */
   @Command(
@@ -34,14 +34,14 @@ final class DataVerbs {
         defaultValue = "default,write,lock",
         paramLabel = "CF",
         description = "Column families (default: ${DEFAULT-VALUE})")
-    List<String> families;
+    List<String> cfNames;
 
     @Override
     public Integer call() {
       return ctl.withView(store -> {
         for (long id : region == null ? store.regions() : List.of(region)) {
           ctl.print("region id: " + id);
-          for (String name : families) {
+          for (String name : cfNames) {
             long bytes = store.size(id, EngineKeys.family(name));
             ctl.print("cf " + name + " region size: " + bytes + " B");
           }

@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param context the context for requests to it
  */
-record Led(long clusterId, Store leaderStore, Context context) {
+record RegionLeader(long clusterId, Store leaderStore, Context context) {
   /**
    * Looks up the leader in PD. Returns null if the region has none.
    *
    * @throws TikvCtlException if the region does not exist
    */
-  static @Nullable Led find(PdClient pd, long region) {
+  static @Nullable RegionLeader find(PdClient pd, long region) {
     RegionInfo info = region(pd, region);
     Peer leader = info.leader();
     if (leader == null) {
       return null;
     }
-    return new Led(
+    return new RegionLeader(
         pd.clusterId(),
         pd.getStore(leader.getStoreId()).join(),
         Route.contextOf(info.region(), leader));

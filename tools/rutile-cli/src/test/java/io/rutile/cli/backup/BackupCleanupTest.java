@@ -28,11 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that backups and restores clean up the cluster state that they set while running. */
-class TracesTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+class BackupCleanupTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** The longest that state left by a killed tool may last. */
-  private static final Duration LONGEST = Duration.ofMinutes(5);
+  private static final Duration MAX_TTL = Duration.ofMinutes(5);
 
   private static final byte[] ROW = "a".getBytes(StandardCharsets.UTF_8);
   private static final byte[] LOCKED = "z".getBytes(StandardCharsets.UTF_8);
@@ -49,7 +49,7 @@ class TracesTest {
   }
 
   /** Starts the tool in a child process, so that it can be killed. */
-  private Process start(OneNode cluster, String command, Path place) throws Exception {
+  private Process start(OneNode cluster, String command, Path location) throws Exception {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
@@ -58,7 +58,7 @@ class TracesTest {
             System.getProperty("java.class.path"),
             Main.class.getName(),
             command,
-            place.toString(),
+            location.toString(),
             "--pd",
             cluster.endpoint())
         .redirectErrorStream(true)
@@ -71,8 +71,8 @@ class TracesTest {
   }
 
   private static List<JsonNode> list(OneNode cluster, String path, String part) {
-    try (PdHttp pages = new PdHttp(cluster.endpoint(), null)) {
-      JsonNode page = pages.json("/pd/api/v1/" + path);
+    try (PdHttp http = new PdHttp(cluster.endpoint(), null)) {
+      JsonNode page = http.json("/pd/api/v1/" + path);
       List<JsonNode> found = new ArrayList<>();
       (part.isEmpty() ? page : page.path(part)).forEach(found::add);
       return found;
@@ -108,19 +108,19 @@ class TracesTest {
                     .build());
   }
 
-  private static void assertSucceeds(OneNode cluster, String command, Path place) {
-    CommandRun run = CommandRun.of(command, place.toString(), "--pd", cluster.endpoint());
+  private static void assertSucceeds(OneNode cluster, String command, Path location) {
+    CommandRun run = CommandRun.of(command, location.toString(), "--pd", cluster.endpoint());
     assertThat(run.err()).isEmpty();
     assertThat(run.exitCode()).isZero();
   }
 
   /** Starts a backup that blocks on a lock, and kills it. */
-  private long killBackup(OneNode source, Path place) throws Exception {
+  private long killBackup(OneNode source, Path location) throws Exception {
     put(source);
     long lock = source.lock(LOCKED);
-    Process backup = start(source, "backup", place);
+    Process backup = start(source, "backup", location);
     try {
-      await().atMost(PATIENCE).until(() -> Files.exists(place.resolve("backup.lock")));
+      await().atMost(TIMEOUT).until(() -> Files.exists(location.resolve("backup.lock")));
       assertThat(holds(source)).hasSize(1);
     } finally {
       kill(backup);
@@ -128,12 +128,12 @@ class TracesTest {
     return lock;
   }
 
-  private void killRestore(OneNode target, Path place) throws Exception {
+  private void killRestore(OneNode target, Path location) throws Exception {
     suspendImports(target, true);
-    Process restore = start(target, "restore", place);
+    Process restore = start(target, "restore", location);
     try {
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> !labels(target).isEmpty() && mode(target) == SwitchMode.Import);
     } finally {
       kill(restore);
@@ -143,25 +143,25 @@ class TracesTest {
 
   @Test
   void toolsLeaveTheClusterAsItWas() throws Exception {
-    Path place = directory.resolve("backup");
+    Path location = directory.resolve("backup");
     try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
-      long lock = killBackup(source, place);
+      long lock = killBackup(source, location);
       JsonNode hold = holds(source).getFirst();
       long endsInSeconds = hold.path("expired_at").asLong() - Clock.system().wallMillis() / 1000;
-      assertThat(endsInSeconds).isBetween(1L, LONGEST.toSeconds());
+      assertThat(endsInSeconds).isBetween(1L, MAX_TTL.toSeconds());
       source.rollBack(LOCKED, lock);
-      assertSucceeds(source, "backup", place);
-      BackupMeta meta = BackupMeta.parseFrom(Files.readAllBytes(place.resolve("backupmeta")));
+      assertSucceeds(source, "backup", location);
+      BackupMeta meta = BackupMeta.parseFrom(Files.readAllBytes(location.resolve("backupmeta")));
       assertThat(hold.path("safe_point").asLong()).isEqualTo(meta.getEndVersion() - 1);
       assertThat(holds(source)).isEmpty();
     }
     try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
-      killRestore(target, place);
+      killRestore(target, location);
       JsonNode label = labels(target).getFirst().path("labels").path(0);
       assertThat(label.path("key").asString()).isEqualTo("schedule");
       assertThat(label.path("value").asString()).isEqualTo("deny");
       assertThat(label.path("ttl").asString()).isEqualTo("5m0s");
-      assertSucceeds(target, "restore", place);
+      assertSucceeds(target, "restore", location);
       assertThat(labels(target)).isEmpty();
       assertThat(mode(target)).isEqualTo(SwitchMode.Normal);
     }

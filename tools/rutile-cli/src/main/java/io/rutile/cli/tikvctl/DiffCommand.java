@@ -24,7 +24,7 @@ import picocli.CommandLine.ParentCommand;
     description =
         "Prints the keys of a region whose MVCC data differs between two stores. Does"
             + " not support RawKV data.")
-final class DiffVerb implements Callable<Integer> {
+final class DiffCommand implements Callable<Integer> {
   private static final int PAGE_KEYS = 256;
 
   @ParentCommand TikvCtlCommand ctl;
@@ -85,11 +85,11 @@ final class DiffVerb implements Callable<Integer> {
       Entry right = two.peek();
       int order = left == null ? 1 : right == null ? -1 : Bytes.compare(left.key(), right.key());
       if (order == 0 && left != null && right != null && !left.info().equals(right.info())) {
-        tell(left.key(), "differs");
+        report(left.key(), "differs");
       } else if (order < 0 && left != null) {
-        tell(left.key(), "only in this store");
+        report(left.key(), "only in this store");
       } else if (order > 0 && right != null) {
-        tell(right.key(), "only in the other store");
+        report(right.key(), "only in the other store");
       }
       if (order <= 0) {
         one.next();
@@ -100,7 +100,7 @@ final class DiffVerb implements Callable<Integer> {
     }
   }
 
-  private void tell(byte[] key, String what) {
+  private void report(byte[] key, String what) {
     differing++;
     ctl.print("key: " + KeyText.escape(key) + " " + what);
   }

@@ -22,8 +22,8 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     description = "Prints region metadata and Raft log entries.",
-    subcommands = {RaftVerbs.RegionVerb.class, RaftVerbs.LogVerb.class})
-final class RaftVerbs {
+    subcommands = {RaftCommands.RegionCommand.class, RaftCommands.LogCommand.class})
+final class RaftCommands {
   @ParentCommand TikvCtlCommand ctl;
 
   /** {@code raft region}. */
@@ -31,11 +31,11 @@ final class RaftVerbs {
       name = "region",
       mixinStandardHelpOptions = true,
       description = "Prints region metadata and Raft state as JSON.")
-  static final class RegionVerb implements Callable<Integer> {
-    @ParentCommand RaftVerbs parent;
+  static final class RegionCommand implements Callable<Integer> {
+    @ParentCommand RaftCommands parent;
 
     @ArgGroup(multiplicity = "1")
-    SurgeryVerbs.Regions regions = new SurgeryVerbs.Regions();
+    SurgeryCommands.Regions regions = new SurgeryCommands.Regions();
 
     @Option(
         names = "--limit",
@@ -71,8 +71,8 @@ final class RaftVerbs {
       name = "log",
       mixinStandardHelpOptions = true,
       description = "Prints one entry of a region's Raft log.")
-  static final class LogVerb implements Callable<Integer> {
-    @ParentCommand RaftVerbs parent;
+  static final class LogCommand implements Callable<Integer> {
+    @ParentCommand RaftCommands parent;
 
     @Option(
         names = {"-r", "--region"},

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  *     parts. The help shows it, and {@link Arguments} validates the input against it.
  * @param help a one-line description
  */
-record Verb(String words, String arguments, String help, Action action) {
+record Subcommand(String words, String arguments, String help, Action action) {
   private static final Pattern OPTION = Pattern.compile("--([a-z_-]+)(=[^\\s\\]]+)?");
   private static final Pattern PLACEHOLDER = Pattern.compile("<[^>]*>");
 

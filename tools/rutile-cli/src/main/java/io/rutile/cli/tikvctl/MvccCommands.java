@@ -19,18 +19,18 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that print the MVCC locks, writes and values of engine keys. */
-final class MvccVerbs {
-  private MvccVerbs() {}
+final class MvccCommands {
+  private MvccCommands() {}
 
   /** The flags that select which records to print. */
-  static final class Wanted {
+  static final class Filter {
     @Option(
         names = "--show-cf",
         split = ",",
         defaultValue = "default,lock,write",
         paramLabel = "CF",
         description = "Column families (default: ${DEFAULT-VALUE})")
-    Set<String> families;
+    Set<String> cfNames;
 
     @Option(
         names = "--start-ts",
@@ -45,14 +45,14 @@ final class MvccVerbs {
     @Nullable Long commitTs;
 
     boolean shows(Cf cf) {
-      return families.contains(cf.wireName());
+      return cfNames.contains(cf.wireName());
     }
 
-    boolean isStart(long timestamp) {
+    boolean matchesStartTs(long timestamp) {
       return startTs == null || startTs == timestamp;
     }
 
-    boolean isCommit(long timestamp) {
+    boolean matchesCommitTs(long timestamp) {
       return commitTs == null || commitTs == timestamp;
     }
   }
@@ -72,7 +72,7 @@ final class MvccVerbs {
         description = "Escaped engine key, with its z prefix and without a timestamp")
     String key;
 
-    @Mixin Wanted wanted;
+    @Mixin Filter filter;
 
     @Override
     public Integer call() {
@@ -80,7 +80,7 @@ final class MvccVerbs {
       return ctl.withView(store -> {
         List<String> lines = new ArrayList<>();
         byte[] end = Bytes.next(KeyCodec.appendTimestamp(engineKey, 0));
-        store.scan(engineKey, end, 1, (found, info) -> lines.addAll(lines(info, wanted)));
+        store.scan(engineKey, end, 1, (found, info) -> lines.addAll(lines(info, filter)));
         if (lines.isEmpty()) {
           throw new TikvCtlException("no MVCC records found for the key");
         }
@@ -118,7 +118,7 @@ final class MvccVerbs {
         description = "Maximum number of keys to print; 0 for no limit (default: ${DEFAULT-VALUE})")
     int limit;
 
-    @Mixin Wanted wanted;
+    @Mixin Filter filter;
 
     @Override
     public Integer call() {
@@ -133,7 +133,7 @@ final class MvccVerbs {
               upper,
               limit,
               (key, info) -> {
-                List<String> lines = lines(info, wanted);
+                List<String> lines = lines(info, filter);
                 if (!lines.isEmpty()) {
                   ctl.print("key: " + KeyText.escape(key));
                   lines.forEach(ctl::print);
@@ -143,21 +143,22 @@ final class MvccVerbs {
   }
 
   /** Formats the selected records of a key, one per line. */
-  private static List<String> lines(MvccInfo info, Wanted wanted) {
+  private static List<String> lines(MvccInfo info, Filter filter) {
     List<String> lines = new ArrayList<>();
-    if (info.hasLock() && wanted.shows(Cf.LOCK) && wanted.commitTs == null) {
+    if (info.hasLock() && filter.shows(Cf.LOCK) && filter.commitTs == null) {
       lines.add("\tlock cf value: " + text(info.getLock()));
     }
-    if (wanted.shows(Cf.WRITE)) {
+    if (filter.shows(Cf.WRITE)) {
       for (MvccWrite write : info.getWritesList()) {
-        if (wanted.isStart(write.getStartTs()) && wanted.isCommit(write.getCommitTs())) {
+        if (filter.matchesStartTs(write.getStartTs())
+            && filter.matchesCommitTs(write.getCommitTs())) {
           lines.add("\twrite cf value: " + text(write));
         }
       }
     }
-    if (wanted.shows(Cf.DEFAULT) && wanted.commitTs == null) {
+    if (filter.shows(Cf.DEFAULT) && filter.commitTs == null) {
       for (MvccValue value : info.getValuesList()) {
-        if (wanted.isStart(value.getStartTs())) {
+        if (filter.matchesStartTs(value.getStartTs())) {
           lines.add(
               "\tdefault cf value: start_ts: "
                   + Long.toUnsignedString(value.getStartTs())

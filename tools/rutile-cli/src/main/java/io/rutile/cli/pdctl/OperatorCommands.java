@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Subcommands for operators. */
-final class OperatorVerbs {
+final class OperatorCommands {
   private static final String OPERATORS = "/pd/api/v1/operators";
 
-  private OperatorVerbs() {}
+  private OperatorCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add(
             "operator show",
@@ -46,7 +46,7 @@ final class OperatorVerbs {
             "operator add transfer-region",
             "<region id> <store>...",
             "move a region's peers to the given stores",
-            OperatorVerbs::transferRegion)
+            OperatorCommands::transferRegion)
         .add(
             "operator add add-peer",
             "<region id> <store>",
@@ -76,7 +76,7 @@ final class OperatorVerbs {
             "operator add split-region",
             "<region id> [--policy=scan|approximate|usekey] [--keys=hex,...]",
             "split a region",
-            OperatorVerbs::split)
+            OperatorCommands::split)
         .add(
             "operator add scatter-region",
             "<region id>",
@@ -96,7 +96,7 @@ final class OperatorVerbs {
   private static String transferRegion(PdHttp pd, Arguments arguments) {
     List<Long> stores = arguments.from(1).stream().map(Arguments::parse).toList();
     if (stores.isEmpty()) {
-      throw arguments.wrong();
+      throw arguments.usageError();
     }
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("name", "transfer-region");

@@ -10,34 +10,38 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Subcommands for placement rules and region labels. */
-final class RuleVerbs {
+final class RuleCommands {
   private static final String CONFIG = "/pd/api/v1/config";
-  private static final String VERB = "config placement-rules";
+  private static final String PREFIX = "config placement-rules";
   private static final String FILE = "rules.json";
 
-  private RuleVerbs() {}
+  private RuleCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
-        .add(VERB + " enable", "", "enable placement rules", (pd, a) -> enable(pd, true))
+        .add(PREFIX + " enable", "", "enable placement rules", (pd, a) -> enable(pd, true))
         .add(
-            VERB + " disable",
+            PREFIX + " disable",
             "",
             "disable placement rules and use max-replicas",
             (pd, a) -> enable(pd, false))
         .add(
-            VERB + " show",
+            PREFIX + " show",
             "[--group=G [--id=ID]] [--region=ID]",
             "show placement rules",
-            RuleVerbs::show)
-        .add(VERB + " load", "[--out=FILE]", "export placement rules to a file", RuleVerbs::load)
+            RuleCommands::show)
         .add(
-            VERB + " save",
+            PREFIX + " load",
+            "[--out=FILE]",
+            "export placement rules to a file",
+            RuleCommands::load)
+        .add(
+            PREFIX + " save",
             "[--in=FILE]",
             "apply placement rules from a file; rules with count 0 are deleted",
-            RuleVerbs::save)
+            RuleCommands::save)
         .add(
-            VERB + " rule-group show",
+            PREFIX + " rule-group show",
             "[<id>]",
             "show rule groups",
             (pd, a) ->
@@ -46,7 +50,7 @@ final class RuleVerbs {
                         ? CONFIG + "/rule_group/" + PdHttp.encode(a.text(0))
                         : CONFIG + "/rule_groups"))
         .add(
-            VERB + " rule-group set",
+            PREFIX + " rule-group set",
             "<id> <index> <override>",
             "set a rule group's index and override",
             (pd, a) ->
@@ -57,22 +61,22 @@ final class RuleVerbs {
                         "index", a.number(1),
                         "override", Boolean.parseBoolean(a.text(2)))))
         .add(
-            VERB + " rule-group delete",
+            PREFIX + " rule-group delete",
             "<id>",
             "reset a rule group's index and override",
             (pd, a) -> pd.delete(CONFIG + "/rule_group/" + PdHttp.encode(a.text(0))))
         .add(
-            VERB + " rule-bundle get",
+            PREFIX + " rule-bundle get",
             "<group>",
             "show a rule group and its rules",
             (pd, a) -> pd.get(CONFIG + "/placement-rule/" + PdHttp.encode(a.text(0))))
         .add(
-            VERB + " rule-bundle set",
+            PREFIX + " rule-bundle set",
             "[--in=FILE]",
             "replace a rule group and its rules from a file",
-            RuleVerbs::setBundle)
+            RuleCommands::setBundle)
         .add(
-            VERB + " rule-bundle delete",
+            PREFIX + " rule-bundle delete",
             "<group> [--regexp]",
             "delete rule groups and their rules",
             (pd, a) ->
@@ -82,15 +86,15 @@ final class RuleVerbs {
                         + PdHttp.encode(a.text(0))
                         + (a.flag("regexp") ? "?regexp" : "")))
         .add(
-            VERB + " rule-bundle load",
+            PREFIX + " rule-bundle load",
             "[--out=FILE]",
             "export all rule groups and their rules to a file",
             (pd, a) -> write(a, pd.get(CONFIG + "/placement-rule")))
         .add(
-            VERB + " rule-bundle save",
+            PREFIX + " rule-bundle save",
             "[--in=FILE] [--partial]",
             "apply rule groups and their rules from a file",
-            RuleVerbs::saveBundles)
+            RuleCommands::saveBundles)
         .add(
             "region-label show",
             "",
@@ -103,10 +107,10 @@ final class RuleVerbs {
   }
 
   private static String show(PdHttp pd, Arguments arguments) {
-    return pd.get(page(arguments));
+    return pd.get(path(arguments));
   }
 
-  private static String page(Arguments arguments) {
+  private static String path(Arguments arguments) {
     String group = PdHttp.encode(arguments.option("group", ""));
     if (arguments.flag("region")) {
       return CONFIG + "/rules/region/" + Arguments.parse(arguments.option("region", ""));
@@ -118,7 +122,7 @@ final class RuleVerbs {
   }
 
   private static String load(PdHttp pd, Arguments arguments) {
-    return write(arguments, pd.get(page(arguments)));
+    return write(arguments, pd.get(path(arguments)));
   }
 
   private static String write(Arguments arguments, String text) {

@@ -5,13 +5,13 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
 /** Subcommands for stores. */
-final class StoreVerbs {
+final class StoreCommands {
   private static final String STORE = "/pd/api/v1/store";
   private static final String STORES = "/pd/api/v1/stores";
 
-  private StoreVerbs() {}
+  private StoreCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add(
             "stores",
@@ -22,7 +22,7 @@ final class StoreVerbs {
             "store",
             "[<id>] [--state=Up,Offline,Tombstone] [--jq=QUERY]",
             "show all stores, or one by ID",
-            StoreVerbs::show)
+            StoreCommands::show)
         .add(
             "store delete",
             "<id> [--force]",
@@ -53,7 +53,7 @@ final class StoreVerbs {
             "store label",
             "<id> <key>=<value>... [--rewrite]",
             "set a store's labels",
-            StoreVerbs::label)
+            StoreCommands::label)
         .add(
             "store label delete",
             "<id> <key>",
@@ -72,7 +72,7 @@ final class StoreVerbs {
             "store limit",
             "[<id>|all <rate>|auto [add-peer|remove-peer]]",
             "show or set store limits, in peers added or removed per minute",
-            StoreVerbs::limit)
+            StoreCommands::limit)
         .add(
             "store progress",
             "",
@@ -121,7 +121,7 @@ final class StoreVerbs {
       }
     }
     if (labels.isEmpty()) {
-      throw arguments.wrong();
+      throw arguments.usageError();
     }
     String force = arguments.flag("rewrite") ? "?force=true" : "";
     return pd.post(STORE + "/" + arguments.number(0) + "/label" + force, labels);

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Map;
 
 /** Subcommands for members, health, keyspaces, safe points, hotspots and the cluster as a whole. */
-final class ClusterVerbs {
+final class ClusterCommands {
   private static final String V1 = "/pd/api/v1";
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
   private static final String CONTROLLER = "/resource-manager/api/v1/config/controller";
   private static final int LOGICAL_BITS = 18;
 
-  private ClusterVerbs() {}
+  private ClusterCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add("cluster", "", "show cluster information", (pd, a) -> pd.get(V1 + "/cluster"))
         .add(
@@ -120,7 +120,7 @@ final class ClusterVerbs {
             "show hot region history between two times (RFC 3339 or Unix milliseconds),"
                 + " filtered by hot_region_type, region_id, store_id,"
                 + " peer_id, is_leader or is_learner",
-            ClusterVerbs::hotHistory)
+            ClusterCommands::hotHistory)
         .add(
             "hot store",
             "",
@@ -137,7 +137,7 @@ final class ClusterVerbs {
     }
   }
 
-  private static void addKeyspaces(VerbTable table) {
+  private static void addKeyspaces(SubcommandTable table) {
     table
         .add(
             "keyspace list",
@@ -164,7 +164,7 @@ final class ClusterVerbs {
             "keyspace create",
             "<name> [--config=key=value,...] [--id=ID]",
             "create a keyspace; --id names restored data",
-            ClusterVerbs::createKeyspace)
+            ClusterCommands::createKeyspace)
         .add(
             "keyspace update-config",
             "<name> --update=key=value,...",
@@ -230,22 +230,22 @@ final class ClusterVerbs {
 
   private static String hotHistory(PdHttp pd, Arguments arguments) {
     if (arguments.count() % 2 != 0) {
-      throw arguments.wrong();
+      throw arguments.usageError();
     }
-    Map<String, Object> asked = new LinkedHashMap<>();
-    asked.put("start_time", Arguments.epochMillis(arguments.text(0)));
-    asked.put("end_time", Arguments.epochMillis(arguments.text(1)));
+    Map<String, Object> request = new LinkedHashMap<>();
+    request.put("start_time", Arguments.epochMillis(arguments.text(0)));
+    request.put("end_time", Arguments.epochMillis(arguments.text(1)));
     for (int i = 2; i < arguments.count(); i += 2) {
       String key = arguments.text(i);
       String list =
           switch (key) {
             case "hot_region_type" -> key;
             case "region_id", "store_id", "peer_id", "is_leader", "is_learner" -> key + "s";
-            default -> throw arguments.wrong();
+            default -> throw arguments.usageError();
           };
-      asked.put(list, List.of(arguments.text(i + 1).split(",")));
+      request.put(list, List.of(arguments.text(i + 1).split(",")));
     }
-    return PdHttp.indented(pd.send("GET", V1 + "/hotspot/regions/history", asked));
+    return PdHttp.indented(pd.send("GET", V1 + "/hotspot/regions/history", request));
   }
 
   private static String tso(long timestamp) {

@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that edit the Raft state of a stopped store, bypassing consensus. */
-final class SurgeryVerbs {
-  private SurgeryVerbs() {}
+final class SurgeryCommands {
+  private SurgeryCommands() {}
 
   /** The region selection. Exactly one of the two flags is required. */
   static final class Regions {
@@ -149,10 +149,10 @@ final class SurgeryVerbs {
     Set<Long> ids;
 
     @ArgGroup(multiplicity = "1")
-    Proof proof = new Proof();
+    Confirmation confirmation = new Confirmation();
 
     /** Either PD confirms that the peers were removed, or the check is skipped. */
-    static final class Proof {
+    static final class Confirmation {
       @Option(
           names = {"-p", "--pd"},
           split = ",",
@@ -168,7 +168,7 @@ final class SurgeryVerbs {
 
     @Override
     public Integer call() {
-      List<String> pd = proof.pd;
+      List<String> pd = confirmation.pd;
       List<Region> known =
           pd == null
               ? List.of()
@@ -220,13 +220,13 @@ final class SurgeryVerbs {
     public Integer call() {
       return ctl.withStore(store -> {
         long storeId = store.records().ident().getStoreId();
-        Region founded = ctl.withPd(pd, client -> successor(client, storeId));
-        new StoreSurgery(store.records()).recreate(founded);
+        Region replacement = ctl.withPd(pd, client -> successor(client, storeId));
+        new StoreSurgery(store.records()).recreate(replacement);
         ctl.print(
             "created region "
-                + founded.getId()
+                + replacement.getId()
                 + " with peer "
-                + founded.getPeers(0).getId()
+                + replacement.getPeers(0).getId()
                 + " for the key range of region "
                 + id);
       });
@@ -234,17 +234,17 @@ final class SurgeryVerbs {
 
     private Region successor(PdClient client, long storeId) {
       Region lost = regionOf(client, id);
-      Region.Builder founded =
+      Region.Builder replacement =
           lost.toBuilder()
               .setId(PdClient.await(client.allocId(1)))
               .clearPeers()
               .addPeers(
                   Peer.newBuilder().setId(PdClient.await(client.allocId(1))).setStoreId(storeId));
-      founded
+      replacement
           .getRegionEpochBuilder()
           .setVersion(lost.getRegionEpoch().getVersion() + 1)
           .setConfVer(InitialStates.EPOCH.getConfVer());
-      return founded.build();
+      return replacement.build();
     }
   }
 }

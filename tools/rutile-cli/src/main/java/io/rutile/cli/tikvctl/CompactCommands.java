@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands for manual compaction. */
-final class CompactVerbs {
-  private CompactVerbs() {}
+final class CompactCommands {
+  private CompactCommands() {}
 
   /** The key range and options of a compaction. */
   static final class Range {
@@ -35,7 +35,7 @@ final class CompactVerbs {
         defaultValue = "default",
         paramLabel = "CF",
         description = "Column family (default: ${DEFAULT-VALUE})")
-    String family;
+    String cfName;
 
     @Option(
         names = {"-f", "--from"},
@@ -72,7 +72,7 @@ final class CompactVerbs {
       }
       return CompactRequest.newBuilder()
           .setDb(DB.KV)
-          .setCf(EngineKeys.family(family).wireName())
+          .setCf(EngineKeys.family(cfName).wireName())
           .setFromKey(unsafeWrap(KeyText.unescape(from)))
           .setToKey(unsafeWrap(KeyText.unescape(to)))
           .setThreads(threads)

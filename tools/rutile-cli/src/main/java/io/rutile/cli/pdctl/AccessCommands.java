@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Subcommands that manage access control. */
-final class AccessVerbs {
+final class AccessCommands {
   private static final String ACCESS = "/pd/api/v1/access";
   private static final String KEYS =
       "[--keyspace=NAME] [--prefix=TEXT | --prefix-hex=HEX | --all-keys] [--force]";
 
-  private AccessVerbs() {}
+  private AccessCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add("access show", "", "show the access rules", (pd, a) -> pd.get(ACCESS))
         .add(
@@ -27,7 +27,7 @@ final class AccessVerbs {
             "access grant",
             "<name> <cluster|admin|read-write|read|monitor> " + KEYS,
             "give a certificate name a role; read and read-write need a keyspace or prefix",
-            AccessVerbs::grant)
+            AccessCommands::grant)
         .add(
             "access revoke",
             "<name> " + KEYS,

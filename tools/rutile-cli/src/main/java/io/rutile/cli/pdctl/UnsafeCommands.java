@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /** Subcommands for unsafe recovery, which may lose data. */
-final class UnsafeVerbs {
+final class UnsafeCommands {
   private static final String FAILED_STORES = "/pd/api/v1/admin/unsafe/remove-failed-stores";
   private static final String TIMEOUT_SECONDS = "300";
 
-  private UnsafeVerbs() {}
+  private UnsafeCommands() {}
 
-  static void addTo(VerbTable table) {
+  static void addTo(SubcommandTable table) {
     table
         .add(
             "unsafe remove-failed-stores",
             "<id>[,<id>...] | --auto-detect [--dry-run] [--timeout=SECONDS]",
             "recover regions that lost their quorum on the given stores; may lose data",
-            UnsafeVerbs::begin)
+            UnsafeCommands::begin)
         .add(
             "unsafe remove-failed-stores show",
             "",

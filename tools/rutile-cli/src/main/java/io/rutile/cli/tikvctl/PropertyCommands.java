@@ -10,8 +10,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that print MVCC properties and a region's read progress. */
-final class PropertyVerbs {
-  private PropertyVerbs() {}
+final class PropertyCommands {
+  private PropertyCommands() {}
 
   /** {@code region-properties}. */
   @Command(
