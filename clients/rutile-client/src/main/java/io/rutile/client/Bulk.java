@@ -34,7 +34,7 @@ public final class Bulk {
    * The result of an export.
    *
    * @param entries the number of lines
-   * @param timestamp that of the snapshot, from which a watch can continue; empty for raw keys
+   * @param timestamp the snapshot's timestamp, from which a watch can continue; empty for raw keys
    */
   public record Export(long entries, OptionalLong timestamp) {}
 
@@ -62,7 +62,9 @@ public final class Bulk {
     return new Bulk(db, false, entries -> {}, null, null);
   }
 
-  /** Returns the operations on its raw keys. Their export is no snapshot, and omits TTLs. */
+  /**
+   * Returns the operations on a client's raw keys. A raw export is not a snapshot, and omits TTLs.
+   */
   public static Bulk ofRaw(Rutile db) {
     return new Bulk(db, true, entries -> {}, null, null);
   }

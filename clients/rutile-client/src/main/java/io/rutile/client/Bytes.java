@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * #toString} is readable and safe to log, whatever the bytes are.
  */
 public final class Bytes implements Comparable<Bytes> {
-  /** The string of no bytes. */
+  /** The empty byte string. */
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] array;
@@ -25,7 +25,7 @@ public final class Bytes implements Comparable<Bytes> {
     this.array = array;
   }
 
-  /** Takes over an array that no other code changes. */
+  /** Wraps an array without copying it. No other code may change the array. */
   static Bytes wrap(byte[] array) {
     return new Bytes(array);
   }

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The border between the public API and the implementation's futures. It waits for them or moves
- * their completion off the I/O threads, and translates their results and failures.
+ * The boundary between the public API and the internal futures. It waits for them or moves their
+ * completion off the I/O threads, and translates their results and failures.
  */
 record Calls(Executor executor) {
   /** For the client's own steps: a caller that waits for them may be occupying the executor. */
@@ -62,7 +62,7 @@ record Calls(Executor executor) {
         this::execute);
   }
 
-  /** A request has had its effect by now, so an executor's refusal must not replace its result. */
+  /** The request has already taken effect, so a rejected task must not replace its result. */
   private void execute(Runnable completion) {
     try {
       executor.execute(completion);

@@ -6,7 +6,7 @@ package io.rutile.client;
  * Rutile#run} does.
  */
 public final class ConflictException extends RutileClientException {
-  /** Creates an exception with a message for a person. */
+  /** Creates an exception with the given message. */
   public ConflictException(String message) {
     super(message);
   }

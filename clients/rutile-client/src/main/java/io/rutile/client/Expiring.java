@@ -41,7 +41,7 @@ public final class Expiring {
   private static final int SWEEP_BYTES = 1 << 20;
 
   private record Stored(long deadlineMillis, Bytes value) {
-    /** Yields nothing for a value that this class did not write. */
+    /** Returns empty for a value that this class did not write. */
     static Optional<Stored> parse(Bytes stored) {
       try {
         Tuple tuple = Tuple.unpack(stored);
@@ -103,7 +103,7 @@ public final class Expiring {
         .ifPresent(old -> txn.delete(index.key(old.deadlineMillis(), key)));
   }
 
-  /** The index has the value's size, by which a sweep bounds its batches. */
+  /** The index entry stores the value's size, so that a sweep can bound its batches. */
   private void write(Transaction txn, Bytes key, Stored stored) {
     Bytes packed = Tuple.of(TAG, stored.deadlineMillis(), stored.value()).pack();
     txn.put(key, packed);

@@ -5,7 +5,7 @@ package io.rutile.client;
  * timestamp, and watch from there; the old watch's checkpoint is of no use.
  */
 public final class MissedChangesException extends RutileClientException {
-  /** Creates an exception with a message for a person. */
+  /** Creates an exception with the given message. */
   public MissedChangesException(String message) {
     super(message);
   }

@@ -62,7 +62,7 @@ public record Range(Bytes start, Bytes end) {
    * ended there.
    */
   public Range before(Bytes key) {
-    if (key.isEmpty()) { // As an end, it would mean no bound.
+    if (key.isEmpty()) { // An empty end would mean no upper bound.
       Bytes lowest = Bytes.wrap(new byte[1]);
       return new Range(lowest, lowest);
     }
@@ -72,7 +72,7 @@ public record Range(Bytes start, Bytes end) {
     return contains(key) ? new Range(start, key) : this;
   }
 
-  /** Returns whether a key lies in this range. */
+  /** Returns whether a key is in this range. */
   public boolean contains(Bytes key) {
     return io.rutile.base.bytes.Bytes.inRange(key.array(), start.array(), end.array());
   }

@@ -50,7 +50,7 @@ public final class RawKv implements KeyReader {
     return new RawKv(ops, calls, checked.getSeconds() + Integer.signum(checked.getNano()));
   }
 
-  /** Returns a view with another limit than that of {@link ClientOptions#withTimeout}. */
+  /** Returns a view that overrides {@link ClientOptions#withTimeout}. */
   public RawKv withTimeout(Duration limit) {
     Duration timeout = Calls.positive("timeout", limit);
     return new RawKv(new RawOps(ops.router(), timeout, ops.atomic()), calls, ttlSeconds);

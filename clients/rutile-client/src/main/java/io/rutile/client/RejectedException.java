@@ -5,7 +5,7 @@ package io.rutile.client;
  * large, a keyspace does not exist, or the stores do not support TTLs.
  */
 public final class RejectedException extends RutileClientException {
-  /** Creates an exception with a message for a person. */
+  /** Creates an exception with the given message. */
   public RejectedException(String message) {
     super(message);
   }

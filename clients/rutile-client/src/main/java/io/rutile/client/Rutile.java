@@ -38,10 +38,12 @@ import org.jspecify.annotations.Nullable;
  * are batched on one stream to each store. It follows splits, merges and leader changes by itself.
  */
 public final class Rutile implements AutoCloseable {
-  /** Times since 1970 in seconds, milliseconds or microseconds are at least this. */
+  /** Unix times in seconds, milliseconds or microseconds are at least this large. */
   private static final long CLOCK_TIME_MIN = 1_000_000_000;
 
-  /** They are also this many times below a current timestamp, unlike any that PD has issued. */
+  /**
+   * Unix times are also smaller than a current timestamp by this factor, unlike any real timestamp.
+   */
   private static final long CLOCK_TIME_FACTOR = 64;
 
   private final Connection connection;

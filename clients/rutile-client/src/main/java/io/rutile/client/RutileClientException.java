@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 public class RutileClientException extends RuntimeException {
   private byte @Nullable [] key;
 
-  /** Creates an exception with a message for a person. */
+  /** Creates an exception with the given message. */
   public RutileClientException(String message) {
     super(message);
   }
 
   /**
-   * Returns the key that caused the failure, if there is one: the key that exists already, was
-   * written concurrently, stayed locked, or is no valid counter.
+   * Returns the key that caused the failure, if there is one: the key that already exists, was
+   * written concurrently, stayed locked, or is not a valid counter.
    */
   public Optional<Bytes> key() {
     return Optional.ofNullable(key).map(Bytes::wrap);

@@ -197,7 +197,7 @@ public final class Scan implements Iterable<KeyValue> {
         ended = page.isEmpty();
       }
       if (!ended) {
-        cursor.onSeen(page.get(position)); // That there is an entry is already a result.
+        cursor.onSeen(page.get(position)); // Even the existence of the entry counts as a read.
       }
       return !ended;
     }

@@ -39,7 +39,7 @@ public final class Snapshot implements KeyReader {
     return new Snapshot(reader.readingFrom(Replica.FOLLOWER), calls);
   }
 
-  /** Returns this snapshot with another limit than that of {@link ClientOptions#withTimeout}. */
+  /** Returns a copy of this snapshot that overrides {@link ClientOptions#withTimeout}. */
   public Snapshot withTimeout(Duration limit) {
     return new Snapshot(reader.withTimeout(Calls.positive("timeout", limit)), calls);
   }

@@ -32,7 +32,7 @@ public final class Tuple implements Comparable<Tuple> {
   private final List<@Nullable Object> elements;
   private final Bytes packed;
 
-  /** Takes over elements that are already normalized. */
+  /** Wraps elements that are already normalized, without copying them. */
   Tuple(List<@Nullable Object> elements) {
     this.elements = Collections.unmodifiableList(elements);
     this.packed = Bytes.wrap(TupleCodec.encode(elements));

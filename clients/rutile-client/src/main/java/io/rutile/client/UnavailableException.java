@@ -5,7 +5,7 @@ package io.rutile.client;
  * wrote nothing and can be repeated. The message has the reason that the last attempt failed for.
  */
 public final class UnavailableException extends RutileClientException {
-  /** Creates an exception with a message for a person. */
+  /** Creates an exception with the given message. */
   public UnavailableException(String message) {
     super(message);
   }

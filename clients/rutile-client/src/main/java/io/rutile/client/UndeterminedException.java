@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class UndeterminedException extends RutileClientException {
   private final @Nullable String token;
 
-  /** Creates an exception with a message for a person. */
+  /** Creates an exception with the given message. */
   public UndeterminedException(String message) {
     this(message, null);
   }

@@ -35,7 +35,7 @@ final class WriteRound {
     return entries.size() >= ENTRIES_MAX || bytes >= BYTES_MAX;
   }
 
-  /** In the order of their addition. */
+  /** Returns the entries in insertion order. */
   List<KeyValue> entries() {
     return entries;
   }

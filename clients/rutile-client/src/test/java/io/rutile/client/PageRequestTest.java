@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
 
-/** What an altered token can do to a scan. */
+/** Tests the effect of forged and corrupt page tokens on a scan. */
 class PageRequestTest {
   private static final List<Bytes> KEYS =
       List.of("", "\0", "a", "b", "b\0", "bb", "c", "c\0", "d").stream().map(Bytes::of).toList();

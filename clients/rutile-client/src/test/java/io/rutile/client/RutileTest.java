@@ -46,7 +46,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the client sends, and what it reports, when stores fail in chosen ways. */
+/**
+ * Tests the requests that the client sends, and the errors it reports, under scripted store
+ * failures.
+ */
 @Timeout(120)
 class RutileTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -40,9 +40,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Calls of single stores; what goes wrong with a region is the caller's to look at. Every call
- * blocks, and fails with {@link BulkException} when the store cannot be reached. Safe for use by
- * any thread.
+ * Calls individual stores for backup and restore. Region errors are left to the caller. Every call
+ * blocks, and throws {@link BulkException} if the RPC fails. Thread-safe.
  */
 public final class BulkClient {
   private static final long DOWNLOAD_MINUTES = 25;
@@ -86,7 +85,7 @@ public final class BulkClient {
         .toList();
   }
 
-  /** Has a store back up what it leads; hears of each part as it is done. */
+  /** Backs up the regions that a store leads, and passes on each response as it arrives. */
   public void backup(Store store, BackupRequest request, Consumer<BackupResponse> answers) {
     boolean unused =
         call(
@@ -97,7 +96,7 @@ public final class BulkClient {
             });
   }
 
-  /** Whether a store logs changes when a task wants that. */
+  /** Whether log backup is enabled on a store. */
   public boolean logsChanges(long storeId) {
     return call(
         storeId,
@@ -117,7 +116,10 @@ public final class BulkClient {
         });
   }
 
-  /** How far a store has logged regions that it leads; an answer may carry a region error. */
+  /**
+   * Returns the log backup checkpoints of regions that a store leads. Each may carry a region
+   * error.
+   */
   public List<RegionCheckpoint> logCheckpoints(long storeId, List<RegionIdentity> regions) {
     return call(
         storeId,
@@ -129,7 +131,7 @@ public final class BulkClient {
                 .getCheckpointsList());
   }
 
-  /** How a store keeps its keys. */
+  /** Returns the API version of a store's data. */
   public APIVersion apiVersion(long storeId) {
     return call(
         storeId,
@@ -140,7 +142,7 @@ public final class BulkClient {
                 .getApiVersion());
   }
 
-  /** Has a store fetch a file for one of its regions. */
+  /** Asks a store to download an SST file for one of its regions. */
   public DownloadResponse download(long storeId, DownloadRequest request) {
     return call(
         storeId,
@@ -150,7 +152,7 @@ public final class BulkClient {
                 .download(request));
   }
 
-  /** Has a region take in files; empty when it has them. */
+  /** Ingests SST files into a region. Returns the region error, or empty on success. */
   public Optional<Error> ingest(MultiIngestRequest request) {
     IngestResponse response =
         call(
@@ -162,7 +164,7 @@ public final class BulkClient {
     return response.hasError() ? Optional.of(response.getError()) : Optional.empty();
   }
 
-  /** Has a region's leader write changes of a log into it; the answer may have an error. */
+  /** Asks a region's leader to apply log backup files. Returns the response's error field. */
   public io.rutile.proto.importsstpb.Error apply(ApplyRequest request) {
     return call(
         request.getContext().getPeer().getStoreId(),
@@ -183,7 +185,7 @@ public final class BulkClient {
                     .switchMode(SwitchModeRequest.newBuilder().setMode(mode).build()));
   }
 
-  /** Has a region split; the answer may have a region error. */
+  /** Splits a region. The response may carry a region error. */
   public SplitRegionResponse split(SplitRegionRequest request) {
     return call(
         request.getContext().getPeer().getStoreId(),

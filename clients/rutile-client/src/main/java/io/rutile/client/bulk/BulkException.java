@@ -3,7 +3,7 @@ package io.rutile.client.bulk;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A store did not do its part, and may do it later. */
+/** Thrown when an RPC to a store fails. A retry may succeed. */
 public final class BulkException extends RutileException {
   private static final long serialVersionUID = 1;
 

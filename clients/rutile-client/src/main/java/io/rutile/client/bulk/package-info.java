@@ -1,4 +1,4 @@
-/** How tools move whole ranges out of a cluster and into one. */
+/** The store RPCs that backup and restore tools use. */
 @NullMarked
 package io.rutile.client.bulk;
 

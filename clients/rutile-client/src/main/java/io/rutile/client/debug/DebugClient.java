@@ -18,32 +18,34 @@ public final class DebugClient {
   private final Channel channel;
 
   /**
-   * @param channels stay the caller's to close
+   * @param channels owned by the caller
    */
   public DebugClient(ChannelPool channels, String address) {
     this.address = address;
     this.channel = channels.channel(address);
   }
 
-  /** For an address from PD: any other store that has taken it over refuses the calls. */
+  /**
+   * Connects to a store listed by PD. If another store has taken over its address, the calls fail.
+   */
   public DebugClient(ChannelPool channels, long clusterId, Store store) {
     this.address = store.getAddress();
     this.channel = channels.channel(new ServerTarget(clusterId, store.getId(), address));
   }
 
   /**
-   * Calls the service for tools.
+   * Calls the Debug service.
    *
-   * @throws DebugException when the store refuses or does not answer
+   * @throws DebugException if the call fails
    */
   public <R> R debug(Function<DebugGrpc.DebugBlockingStub, R> call) {
     return answered(() -> call.apply(DebugGrpc.newBlockingStub(channel)));
   }
 
   /**
-   * Calls the service for data.
+   * Calls the Tikv service.
    *
-   * @throws DebugException when the store refuses or does not answer
+   * @throws DebugException if the call fails
    */
   public <R> R tikv(Function<TikvGrpc.TikvBlockingStub, R> call) {
     return answered(() -> call.apply(TikvGrpc.newBlockingStub(channel)));

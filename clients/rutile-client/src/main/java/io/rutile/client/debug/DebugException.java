@@ -3,7 +3,7 @@ package io.rutile.client.debug;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** Why a store did not do what a tool asked for. */
+/** Thrown when a {@link DebugClient} call fails. */
 public final class DebugException extends RutileException {
   private final boolean notFound;
 
@@ -12,7 +12,7 @@ public final class DebugException extends RutileException {
     this.notFound = notFound;
   }
 
-  /** Whether the store has nothing of that name. */
+  /** Whether the store responded with {@code NOT_FOUND}. */
   public boolean isNotFound() {
     return notFound;
   }

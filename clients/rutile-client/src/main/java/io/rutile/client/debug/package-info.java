@@ -1,4 +1,4 @@
-/** How tools reach one running store. */
+/** A client that tools use to call one running store. */
 @NullMarked
 package io.rutile.client.debug;
 

@@ -5,12 +5,12 @@ import io.rutile.client.internal.route.Keyspace;
 import io.rutile.proto.kvrpcpb.APIVersion;
 
 /**
- * How a client's keys look in requests and in PD's region bounds: with the prefix of their keyspace
- * in API V2, and encoded in PD but for raw keys of API V1.
+ * The form of a client's keys in requests and in PD's region bounds. API V2 adds the keyspace
+ * prefix. Region bounds are encoded, except for raw keys in API V1.
  *
- * @param version API version that requests declare
- * @param prefix what every key of the client starts with; empty in API V1
- * @param encodedInPd whether region bounds are memory-comparable encoded keys
+ * @param version the API version that requests declare
+ * @param prefix the prefix of every key; empty in API V1
+ * @param encodedInPd whether region bounds are memcomparable-encoded keys
  * @deprecated Use {@link io.rutile.client.ClientOptions#withKeyspace}.
  */
 @Deprecated(since = "0.3.0")

@@ -4,23 +4,23 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
 /**
- * A key-value request that did not succeed, after all repetitions that made sense.
+ * Thrown when a key-value request fails and no further retry can help.
  *
  * @deprecated Use {@link io.rutile.client.RutileClientException}.
  */
 @Deprecated(since = "0.3.0")
 public final class KvException extends RutileException {
-  /** How it ended, as far as callers act on it. */
+  /** The kinds of failure that callers handle differently. */
   public enum Kind {
-    /** Another transaction was faster: begin a new one. Nothing of this one is visible. */
+    /** Another transaction won; retry in a new one. None of this one's writes is visible. */
     CONFLICT(ErrorCategory.RETRY_LATER),
-    /** Waiting for the lock would close a cycle of waits. */
+    /** Waiting for the lock would deadlock. */
     DEADLOCK(ErrorCategory.RETRY_LATER),
-    /** A key that must not exist does. */
+    /** An inserted key already exists. */
     ALREADY_EXISTS(ErrorCategory.CALLER),
-    /** The store refused for good; the message is the store's. */
+    /** The store rejected the request permanently; the message is the store's. */
     ABORTED(ErrorCategory.CALLER),
-    /** No store took the request within the time limit. It had no effect. */
+    /** No store accepted the request before the timeout. It had no effect. */
     TIMEOUT(ErrorCategory.RETRY_LATER),
     /** The request may or may not have taken effect. */
     UNDETERMINED(ErrorCategory.RETRY_LATER);

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Gives the deprecated clients their blocking calls, their exceptions and their copied arrays. */
+/** Adapters for the deprecated clients: they block, translate exceptions and copy arrays. */
 @SuppressWarnings("deprecation") // It serves the deprecated classes of this package.
 final class Legacy {
   static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -22,9 +22,9 @@ public final class RawClient {
   public record Pair(byte[] key, byte[] value) {}
 
   /**
-   * What a compare-and-swap did.
+   * The result of a compare-and-swap.
    *
-   * @param found the value that was there; empty for none
+   * @param found the previous value, if any
    */
   public record SwapResult(boolean swapped, Optional<byte[]> found) {}
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads of the data as of one timestamp.
+ * A read-only view of the data as of one timestamp.
  *
  * @deprecated Use {@link io.rutile.client.Snapshot}.
  */

@@ -41,8 +41,7 @@ public final class TxnClient {
   }
 
   /**
-   * Gets locks out of the way of a read at {@code timestamp}, as far as their transactions have
-   * ended, and otherwise waits a little.
+   * Resolves the locks that block a read at {@code timestamp}. Backs off briefly if any remain.
    *
    * @param passable receives the transactions that can no longer commit at or below the timestamp
    */

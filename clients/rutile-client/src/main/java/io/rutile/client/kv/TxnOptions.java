@@ -3,10 +3,10 @@ package io.rutile.client.kv;
 /**
  * How a transaction commits and locks.
  *
- * @param asyncCommit commit is done when all prewrites are, without waiting for the commit of the
- *     primary
- * @param onePc commit in one request when all keys are in one region
- * @param lockTtlMillis after this long without an end, others may roll the transaction back
+ * @param asyncCommit whether to commit as soon as all prewrites succeed, without waiting for the
+ *     primary's commit
+ * @param onePc whether to commit in one request when all keys are in one region
+ * @param lockTtlMillis the time after which others may roll back the unfinished transaction
  * @deprecated Use {@link io.rutile.client.TransactionOptions}.
  */
 @Deprecated(since = "0.3.0")

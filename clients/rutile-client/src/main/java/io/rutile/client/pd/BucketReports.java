@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the leader of buckets: one call at a time, with all reports that have come while the one
- * before was under way. Of a region only the newest report waits. What a failed call carried is
- * lost; regions report again. Safe for use by any thread.
+ * Reports region buckets to the PD leader. One call is in flight at a time, and the next carries
+ * the newest report of each region that arrived meanwhile. A failed call is not retried, since
+ * regions report again. Safe for use by any thread.
  */
 final class BucketReports {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReports.class);
@@ -47,7 +47,7 @@ final class BucketReports {
     next();
   }
 
-  /** Sends what waits, if anything does. */
+  /** Sends the pending reports, if any. */
   private void next() {
     Map<Long, ReportBucketsRequest> taken;
     synchronized (this) {

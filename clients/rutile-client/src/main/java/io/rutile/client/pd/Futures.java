@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** From gRPC's futures to the JDK's. */
+/** Adapts gRPC's futures to the JDK's. */
 final class Futures {
   private Futures() {}
 

@@ -86,15 +86,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link PdClient} over gRPC. One request is one call to the leader; {@link LeaderTracker} finds
- * it, {@link UnaryCalls} repeats, {@link TimestampBatcher} batches timestamps. One daemon thread
- * times retries; everything else happens on the channels' event loops. The channels belong to
- * whoever passed them in.
+ * A {@link PdClient} over gRPC. {@link LeaderTracker} finds the leader, {@link UnaryCalls} retries
+ * requests, and {@link TimestampBatcher} batches TSO requests. One daemon thread schedules retries;
+ * everything else runs on the channels' event loops. The caller owns the channels.
  */
 public final class GrpcPdClient implements PdClient {
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
 
-  /** Shorter than it takes to replace all members. */
+  /** The member list's refresh interval; shorter than it takes to replace all members. */
   private static final long MEMBERS_SECONDS = 2;
 
   private final LeaderTracker leaders;
@@ -119,10 +118,10 @@ public final class GrpcPdClient implements PdClient {
   }
 
   /**
-   * Connects to the cluster that {@code endpoints} (host:port, any of its members) belong to. Waits
-   * until a leader answers, for {@code patience} at most.
+   * Connects to a cluster, and waits up to {@code patience} for its PD leader to be found.
    *
-   * @throws PdException when none does
+   * @param endpoints the {@code host:port} of any of PD's members
+   * @throws PdException if no leader is found
    */
   public static GrpcPdClient connect(
       ChannelPool channels, List<String> endpoints, Clock clock, Duration patience) {
@@ -562,7 +561,7 @@ public final class GrpcPdClient implements PdClient {
     return infos;
   }
 
-  /** PD says "no leader" by an absent or an empty peer. */
+  /** PD reports a missing leader as an absent or empty peer. */
   private static @Nullable Peer leaderOf(Peer leader) {
     return leader.getId() == 0 ? null : leader;
   }

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The region heartbeat stream to the leader, opened again when it breaks. State is guarded by
- * {@code this}.
+ * The region heartbeat stream to the PD leader, which is reopened when it breaks. State is guarded
+ * by {@code this}.
  */
 final class HeartbeatStream implements RegionHeartbeats {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatStream.class);
@@ -145,7 +145,7 @@ final class HeartbeatStream implements RegionHeartbeats {
       requestStream.setOnReadyHandler(this::ready);
     }
 
-    /** The first moment at which messages are taken: there is a connection. */
+    /** Notifies the listener the first time that the stream is writable. */
     private void ready() {
       if (!announced) {
         announced = true;

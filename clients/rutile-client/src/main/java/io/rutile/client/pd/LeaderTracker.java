@@ -29,15 +29,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows the members of PD and which of them leads. Any member answers {@code GetMembers}; a
- * discovery asks all of them at once and ends with the first that names a leader, so that members
- * that are gone or stopped cost no time. Discoveries that are asked for at the same time share one.
+ * Tracks PD's members and leader. Any member answers {@code GetMembers}, so a discovery asks all of
+ * them at once and ends with the first response that names a leader. Dead or frozen members
+ * therefore cost no time. Concurrent callers share one discovery.
  *
- * <p>The leader that failed last is believed again only when most members have answered and none
- * names another: those that have not noticed yet still name it.
+ * <p>The leader that failed last is trusted again only when a majority has answered and none names
+ * another, because members that have not noticed the failure still name it.
  *
- * <p>Addresses may be retired or reused, so a failure says nothing about the others. A discovery
- * waits for all of them unless a member has answered, and an answer that arrives late still counts.
+ * <p>Addresses may be retired or reused, so one failure says nothing about the others. A discovery
+ * waits for all of them unless a member has answered, and a late response still counts.
  *
  * <p>Safe for use by any thread; nothing blocks.
  */
@@ -64,7 +64,7 @@ final class LeaderTracker {
       new AtomicReference<>();
   private volatile Members members;
 
-  /** Who did not act as leader last. */
+  /** The leader that failed most recently. */
   private volatile @Nullable String suspected;
 
   /** Why the suspected leader cannot be reached, until it answers. Guarded by {@code this}. */
@@ -83,7 +83,10 @@ final class LeaderTracker {
     return members;
   }
 
-  /** Empty unless the member that cannot be reached still leads, as far as is known. */
+  /**
+   * Returns why the leader is unreachable, or empty if it is reachable or no longer believed to
+   * lead.
+   */
   synchronized Optional<String> leaderFailure() {
     String leader = members.leader();
     boolean leads =
@@ -91,7 +94,7 @@ final class LeaderTracker {
     return leads ? Optional.ofNullable(suspectFailure) : Optional.empty();
   }
 
-  /** The leader as known; a stage that is complete unless the leader must be found first. */
+  /** Returns the cached leader, or starts a discovery if there is none. */
   CompletableFuture<Members> leader() {
     Members known = members;
     return known.leader() == null ? discover() : CompletableFuture.completedFuture(known);
@@ -180,7 +183,7 @@ final class LeaderTracker {
     return urls;
   }
 
-  /** Asks the members who leads. Fails with UNAVAILABLE when nobody says. */
+  /** Asks the members for the leader. Fails with UNAVAILABLE if none names one. */
   CompletableFuture<Members> discover() {
     CompletableFuture<Members> mine = new CompletableFuture<>();
     CompletableFuture<Members> running = discovery.compareAndExchange(null, mine);
@@ -322,9 +325,7 @@ final class LeaderTracker {
     }
   }
 
-  /**
-   * Whether the failure means that the member asked does not lead (any more) or cannot be reached.
-   */
+  /** Whether the failure means that the member is unreachable or is not the leader. */
   static boolean leaderMayHaveMoved(Throwable failure) {
     if (!(failure instanceof StatusRuntimeException status)) {
       return false;

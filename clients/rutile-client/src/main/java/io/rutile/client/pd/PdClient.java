@@ -30,16 +30,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
 /**
- * What stores and clients ask of the Placement Driver. Calls go to the leader and are repeated,
- * with back-off, while there is none, until the request timeout; a stage then fails with {@link
- * PdException} and with nothing else. Keys are the encoded ones that stores use. Safe for use by
- * any thread; no method blocks, see {@link #await} for code that may.
+ * A client of the Placement Driver, for stores and applications. Calls go to the leader. While
+ * there is none, they are retried with backoff until the request timeout. Futures fail only with
+ * {@link PdException}. Keys are encoded, like region boundaries. Safe for use by any thread. No
+ * method blocks; code that may block can use {@link #await}.
  */
 public interface PdClient extends AutoCloseable {
-  /** The cluster that the endpoints belong to; never zero. */
+  /** Returns the cluster ID, which is never zero. */
   long clusterId();
 
-  /** Where the leader is believed to be, {@code host:port}. */
+  /** Returns the {@code host:port} of the last known leader. */
   String leaderAddress();
 
   /** The leader's advertised address and the error, while the leader cannot be reached there. */
@@ -53,12 +53,15 @@ public interface PdClient extends AutoCloseable {
   /** {@code count} consecutive timestamps. */
   CompletableFuture<TsoRange> tsoBatch(int count);
 
-  /** A block of {@code count} new ids: the first one. */
+  /** Allocates {@code count} consecutive IDs and returns the first. */
   CompletableFuture<Long> allocId(int count);
 
   CompletableFuture<Boolean> isBootstrapped();
 
-  /** Founds the cluster; {@link PdException.Kind#ALREADY_BOOTSTRAPPED} when another store did. */
+  /**
+   * Bootstraps the cluster. Fails with {@link PdException.Kind#ALREADY_BOOTSTRAPPED} if another
+   * store already has.
+   */
   CompletableFuture<BootstrapResponse> bootstrap(Store store, Region region);
 
   CompletableFuture<GetMembersResponse> members();
@@ -69,21 +72,24 @@ public interface PdClient extends AutoCloseable {
 
   CompletableFuture<List<Store>> getAllStores(boolean excludeTombstone);
 
-  /** Reports a store; the header is filled in here. */
+  /** Sends a store heartbeat, filling in its header. */
   CompletableFuture<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest report);
 
   /** Opens the region heartbeat stream of one store. */
   RegionHeartbeats regionHeartbeats(RegionHeartbeats.Listener listener);
 
-  /** Ids for {@code splitCount} new regions, each with one for every peer of {@code region}. */
+  /**
+   * Allocates region and peer IDs for {@code splitCount} new regions, with as many peers as {@code
+   * region}.
+   */
   CompletableFuture<List<SplitID>> askBatchSplit(Region region, int splitCount, SplitReason reason);
 
   CompletableFuture<Void> reportBatchSplit(List<Region> regions);
 
-  /** Tells of a region's buckets and what was counted in them. May be lost. */
+  /** Reports a region's buckets and their statistics. The report may be lost. */
   void reportBuckets(RegionEpoch epoch, Buckets buckets);
 
-  /** The region that holds {@code key}; empty while PD knows of none. */
+  /** The region that holds {@code key}, or empty if PD has none. */
   CompletableFuture<Optional<RegionInfo>> getRegion(byte[] key);
 
   /** The region before the one that holds {@code key}. */
@@ -92,21 +98,21 @@ public interface PdClient extends AutoCloseable {
   CompletableFuture<Optional<RegionInfo>> getRegionById(long regionId);
 
   /**
-   * Regions from the one that holds {@code startKey}, in key order.
+   * Scans regions in key order, starting with the one that holds {@code startKey}.
    *
    * @param endKey exclusive; empty for no bound
-   * @param limit not positive for no limit
+   * @param limit zero or negative for no limit
    */
   CompletableFuture<List<RegionInfo>> scanRegions(byte[] startKey, byte[] endKey, int limit);
 
   CompletableFuture<ScatterRegionResponse> scatterRegions(List<Long> regionIds, String group);
 
-  /** The operator that PD runs or ran last on a region. */
+  /** The current or most recent operator of a region. */
   CompletableFuture<GetOperatorResponse> getOperator(long regionId);
 
   CompletableFuture<Long> getGcSafePoint();
 
-  /** Safe points of the keyspaces that keep their own, by keyspace id. */
+  /** The safe points of the keyspaces with keyspace-level GC, by keyspace ID. */
   CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints();
 
   /**
@@ -132,14 +138,17 @@ public interface PdClient extends AutoCloseable {
         });
   }
 
-  /** Raises the safe point; the answer is the one in force, which may be another. */
+  /**
+   * Advances the GC safe point. Returns the resulting one, which may differ from the requested one.
+   */
   CompletableFuture<Long> updateGcSafePoint(long safePoint);
 
   /**
-   * Keeps versions newer than {@code safePoint} for a service.
+   * Sets a service safe point, which keeps GC from passing {@code safePoint}.
    *
-   * @param ttlSeconds not positive removes the service's hold
-   * @return the lowest safe point that is held: above {@code safePoint} when that came too late
+   * @param ttlSeconds zero or negative to remove it
+   * @return the minimum service safe point, which is above {@code safePoint} if the request came
+   *     too late
    */
   CompletableFuture<Long> updateServiceGcSafePoint(
       String serviceId, long ttlSeconds, long safePoint);
@@ -150,21 +159,21 @@ public interface PdClient extends AutoCloseable {
     return updateServiceGcSafePoint(serviceId, ttlSeconds, safePoint);
   }
 
-  /** Resource groups of no keyspace. */
+  /** Lists the resource groups that belong to no keyspace. */
   default CompletableFuture<List<ResourceGroup>> resourceGroups() {
     return unsupported("resourceGroups");
   }
 
   CompletableFuture<Void> reportMinResolvedTs(long storeId, long minResolvedTs);
 
-  /** {@link PdException.Kind#ENTRY_NOT_FOUND} when there is no such keyspace. */
+  /** Fails with {@link PdException.Kind#ENTRY_NOT_FOUND} if the keyspace does not exist. */
   CompletableFuture<KeyspaceMeta> loadKeyspace(String name);
 
   CompletableFuture<List<GlobalConfigItem>> loadGlobalConfig(String path, List<String> names);
 
   CompletableFuture<Void> storeGlobalConfig(String path, List<GlobalConfigItem> changes);
 
-  /** Pairs of PD's own store whose keys lie in [key, end), in order. */
+  /** Reads the entries of PD's meta storage in [key, end), in key order. */
   default CompletableFuture<List<KeyValue>> metaGet(byte[] key, byte[] end) {
     return unsupported("metaGet");
   }
@@ -173,13 +182,13 @@ public interface PdClient extends AutoCloseable {
     return unsupported("metaPut");
   }
 
-  /** Removes the pairs whose keys lie in [key, end). */
+  /** Deletes the entries of PD's meta storage in [key, end). */
   default CompletableFuture<Void> metaDelete(byte[] key, byte[] end) {
     return unsupported("metaDelete");
   }
 
   /**
-   * A transaction on PD's own store. It is sent again if its answer gets lost. Implementations
+   * Runs a transaction on PD's meta storage. It is resent if its response is lost. Implementations
    * written before this method existed fail with {@link PdException.Kind#UNIMPLEMENTED}.
    */
   default CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction) {
@@ -193,7 +202,7 @@ public interface PdClient extends AutoCloseable {
             PdException.Kind.UNIMPLEMENTED, "this PD client does not support " + method));
   }
 
-  /** Ends all streams; what is under way fails with {@link PdException.Kind#CLOSED}. */
+  /** Closes all streams. Pending requests fail with {@link PdException.Kind#CLOSED}. */
   @Override
   void close();
 

@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** Why the Placement Driver did not do what was asked. */
+/** Thrown when a request to the Placement Driver fails. */
 public final class PdException extends RutileException {
   private final Kind kind;
 
@@ -22,7 +22,7 @@ public final class PdException extends RutileException {
     return kind;
   }
 
-  /** What went wrong; the first group are the error types of PD's response header. */
+  /** The kind of failure. The first group mirrors the error types of PD's response header. */
   public enum Kind {
     NOT_BOOTSTRAPPED(ErrorCodes.PD_CLUSTER_NOT_BOOTSTRAPPED, ErrorCategory.RETRY_LATER),
     ALREADY_BOOTSTRAPPED(ErrorCodes.PD_CLUSTER_BOOTSTRAPPED, ErrorCategory.CALLER),
@@ -35,16 +35,16 @@ public final class PdException extends RutileException {
     INVALID_VALUE(ErrorCodes.PD_UNKNOWN, ErrorCategory.CALLER),
     DATA_COMPACTED(ErrorCodes.PD_DATA_COMPACTED, ErrorCategory.CALLER),
     REGIONS_NOT_CONTAIN_ALL_KEY_RANGE(ErrorCodes.PD_REGION_NOT_FOUND, ErrorCategory.RETRY_LATER),
-    /** Any other error of the header or a failure inside PD. */
+    /** Any other error in the header, or an internal failure of PD. */
     UNKNOWN(ErrorCodes.PD_UNKNOWN, ErrorCategory.RETRY_LATER),
 
     /** The endpoints belong to another cluster than the one this client is bound to. */
     CLUSTER_ID_MISMATCH(ErrorCodes.PD_GRPC, ErrorCategory.CALLER),
     /** No leader answered in time. */
     UNAVAILABLE(ErrorCodes.PD_IO, ErrorCategory.RETRY_LATER),
-    /** This PD does not offer the call. */
+    /** This PD does not implement the RPC. */
     UNIMPLEMENTED(ErrorCodes.PD_GRPC, ErrorCategory.CALLER),
-    /** A value that the call does not take. */
+    /** PD rejected an argument. */
     INVALID_ARGUMENT(ErrorCodes.PD_GRPC, ErrorCategory.CALLER),
     /** The client was closed. */
     CLOSED(ErrorCodes.PD_IO, ErrorCategory.CALLER),

@@ -4,15 +4,15 @@ import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 
 /**
- * The stream of region reports to PD and of PD's orders back. It reconnects by itself, following
- * the leader. Reports that are sent while there is no connection are dropped: PD learns from the
- * next ones, and {@link Listener#onConnected} asks for them. Safe for use by any thread.
+ * The stream that carries region heartbeats to PD and operator steps back. It reconnects
+ * automatically, following the leader. Heartbeats are dropped while there is no connection; {@link
+ * Listener#onConnected} signals that they should be sent again. Safe for use by any thread.
  */
 public interface RegionHeartbeats extends AutoCloseable {
   /**
-   * Sends one report; its header is filled in here.
+   * Sends one heartbeat, filling in its header.
    *
-   * @return false when the report was dropped because there is no connection or PD does not keep up
+   * @return false if it was dropped because there is no connection or PD is not keeping up
    */
   boolean send(RegionHeartbeatRequest report);
 
@@ -21,10 +21,10 @@ public interface RegionHeartbeats extends AutoCloseable {
 
   /** Called by an RPC thread, one call at a time; must not block. */
   interface Listener {
-    /** An order for one region: {@code region_id}, its epoch and one kind of change. */
+    /** Receives an operator step: a {@code region_id}, its epoch and one kind of change. */
     void onOrder(RegionHeartbeatResponse order);
 
-    /** A connection to a leader was made: it knows nothing of what was sent before. */
+    /** Called on each new connection to a leader, which may have none of the earlier heartbeats. */
     void onConnected();
   }
 }

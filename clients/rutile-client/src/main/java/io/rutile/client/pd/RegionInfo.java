@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A region as PD knows it. Keys are the encoded ones that stores use.
+ * A region as reported by PD. Keys are encoded.
  *
- * @param leader null when PD knows of none
- * @param buckets null when not asked for or not reported
+ * @param leader null if PD has none on record
+ * @param buckets null if not requested or not reported
  */
 public record RegionInfo(
     Region region,

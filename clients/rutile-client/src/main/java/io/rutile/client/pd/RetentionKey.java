@@ -6,7 +6,7 @@ import io.rutile.base.bytes.Bytes;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** The key in PD's metadata by which stores learn {@code gc.retention}, in milliseconds. */
+/** The key in PD's meta storage from which stores read {@code gc.retention}, in milliseconds. */
 public final class RetentionKey {
   public static final String PATH = "/rutile/gc/retention";
 

@@ -27,9 +27,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Reads up to where versions may be collected. PD 9 has new calls for that, and logs a warning when
- * it gets the old ones. So the new one is made first, and the older one where PD lacks it.
- * Stateless.
+ * The GC safe point RPCs. PD 9 has new ones, and logs a warning when it gets the old ones. So reads
+ * try the new RPC first, and fall back to the old one if PD lacks it. Stateless.
  */
 final class SafePointCalls {
   private final UnaryCalls calls;
@@ -54,7 +53,7 @@ final class SafePointCalls {
                 .thenApply(GetGCSafePointResponse::getSafePoint));
   }
 
-  /** The keyspace's own if it is collected on its own, and otherwise the cluster's. */
+  /** Returns the keyspace's safe point if it has keyspace-level GC, and otherwise the cluster's. */
   CompletableFuture<Long> ofKeyspace(int keyspaceId) {
     GetGCStateRequest scoped =
         GetGCStateRequest.newBuilder()
@@ -89,7 +88,7 @@ final class SafePointCalls {
         .thenApply(GetGCSafePointV2Response::getSafePoint);
   }
 
-  /** Those of keyspaces that are collected on their own, of which PD 6.5 has none. */
+  /** Returns the safe points of the keyspaces with keyspace-level GC. PD 6.5 has none. */
   CompletableFuture<Map<Integer, Long>> ofKeyspaces() {
     return orElse(orElse(states(), this::safePointsV2), () -> completedFuture(Map.of()));
   }

@@ -21,25 +21,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets timestamps over one stream to the leader. While a request is under way, those who ask wait
- * together; its answer sends the next request, which asks for as many timestamps as there are
- * waiters. So a request costs one round trip at any rate, and a waiter gets a timestamp that was
- * made after it asked.
+ * Batches TSO requests on one stream to the leader. Callers queue while a request is in flight, and
+ * its response triggers the next request, for all of them at once. So a request costs one round
+ * trip at any load, and every timestamp is allocated after its caller asked for it.
  *
- * <p>When the stream breaks, waiters whose request was under way are put back and asked for again:
- * timestamps that got lost with it are just never used. A waiter fails when no leader answers for
- * {@link #TRIES_MAX} tries.
+ * <p>When the stream breaks, the callers in flight are requeued; any timestamps lost with it are
+ * never used. Callers fail once no leader has answered for {@link #TRIES_MAX} attempts.
  *
- * <p>State is guarded by {@code this}; waiters are completed outside of it.
+ * <p>State is guarded by {@code this}; waiters are completed outside the lock.
  */
 final class TimestampBatcher {
   private static final int BATCH_MAX = 10_000;
   private static final int TRIES_MAX = 100;
 
-  /** Pause before the n-th try after a failure; the last one before all further tries. */
+  /** The backoff before each retry. The last value repeats. */
   private static final long[] RETRY_MILLIS = {1, 10, 20, 40, 100};
 
-  /** How often an answer that is due is looked for, and after how many looks it is late. */
+  /** How often a pending request is checked, and after how many checks it counts as stalled. */
   private static final long LOOK_MILLIS = 250;
 
   private static final int LOOKS_MAX = 3;
@@ -55,7 +53,7 @@ final class TimestampBatcher {
   private boolean closed;
   private int failures;
 
-  /** Looks at the request under way since it was sent. */
+  /** The number of checks since the request in flight was sent. */
   private int looks;
 
   TimestampBatcher(LeaderTracker leaders, ScheduledExecutorService timer) {
@@ -66,8 +64,8 @@ final class TimestampBatcher {
   }
 
   /**
-   * When an answer is late, asks who leads. The stream is given up only for another leader: until
-   * one is elected nobody else could answer, and this one may just be slow.
+   * Rediscovers the leader if a request has stalled. The stream is abandoned only for a new leader:
+   * until one is elected no other member could answer, and this one may just be slow.
    */
   private void look() {
     Stream late;
@@ -114,7 +112,7 @@ final class TimestampBatcher {
     fail(abandoned, new PdException(Kind.CLOSED, "client is closed"));
   }
 
-  /** Sends the next request when none is under way. Called with the lock held. */
+  /** Sends the next request if none is in flight. Called with the lock held. */
   private void pump() {
     if (!inFlight.isEmpty() || waiting.isEmpty() || closed) {
       return;
@@ -162,7 +160,7 @@ final class TimestampBatcher {
         leaders.channel(leader).newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT), opened);
     synchronized (this) {
       if (opened.ended) {
-        return; // its end was reported already
+        return; // its failure has already been handled
       }
       connecting = false;
       if (closed) {
@@ -199,7 +197,7 @@ final class TimestampBatcher {
     }
   }
 
-  /** A stream broke, or no leader was found; tries again soon, or gives up on all who wait. */
+  /** Handles a broken stream or a failed discovery: schedules a retry, or fails all waiters. */
   private void broken(@Nullable Stream source, Throwable failure) {
     PdException error = UnaryCalls.toPdException(failure);
     boolean hopeless =

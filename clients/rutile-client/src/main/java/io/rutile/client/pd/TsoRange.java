@@ -1,10 +1,10 @@
 package io.rutile.client.pd;
 
 /**
- * Consecutive timestamps that nobody else gets.
+ * A range of consecutive timestamps, allocated to one caller.
  *
  * @param first the smallest
- * @param count how many, at least 1
+ * @param count at least 1
  */
 public record TsoRange(long first, int count) {
   public long last() {

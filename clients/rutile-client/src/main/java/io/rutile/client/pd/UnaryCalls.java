@@ -16,8 +16,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Unary requests to the leader, repeated while there is no leader or it moved, until a time limit.
- * Every RPC that is sent through here may be repeated safely.
+ * Sends unary requests to the PD leader, and retries across leader changes until a timeout. Every
+ * RPC that is sent through here must be safe to retry.
  */
 final class UnaryCalls {
   private static final long ATTEMPT_MILLIS = 3_000;
@@ -29,7 +29,7 @@ final class UnaryCalls {
   private final long limitNanos;
 
   /**
-   * @param limitNanos how long a request is tried in all
+   * @param limitNanos the timeout of a request, including retries
    */
   UnaryCalls(LeaderTracker leaders, ScheduledExecutorService timer, Clock clock, long limitNanos) {
 
@@ -40,9 +40,10 @@ final class UnaryCalls {
   }
 
   /**
-   * Sends what {@code request} makes for the cluster id.
+   * Sends a request.
    *
-   * @param header the header of a response, whose error fails the result
+   * @param request builds it from the cluster ID
+   * @param header extracts the response's header; an error in it fails the result
    */
   <Q, A> CompletableFuture<A> call(
       MethodDescriptor<Q, A> method,

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A one-phase commit that took effect though its answer did not come. */
+/** Tests a one-phase commit that took effect although its response was lost. */
 @Timeout(30)
 @SuppressWarnings("deprecation") // The forwarders are under test too.
 class OnePhaseCommitTest {
@@ -114,7 +114,7 @@ class OnePhaseCommitTest {
     return new RegionInfo(region.build(), PEER, List.of(), List.of(), null);
   }
 
-  /** Commits in one phase without an answer; then answers as a store does to repetitions. */
+  /** Commits in one phase and drops the response, then answers retries as a real store would. */
   private static final class ForgetfulStore extends TikvGrpc.TikvImplBase {
     volatile long committedTs;
 

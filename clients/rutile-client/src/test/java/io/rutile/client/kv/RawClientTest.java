@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a raw client does when an answer does not come. */
+/** Tests the raw client's handling of lost responses. */
 @Timeout(30)
 @SuppressWarnings("deprecation") // The forwarders are under test too.
 class RawClientTest {
@@ -151,7 +151,7 @@ class RawClientTest {
     assertThat(lookupsLeft).hasValueLessThan(Integer.MAX_VALUE - 1);
   }
 
-  /** A client for which time runs a hundred times as fast. */
+  /** Returns a client whose clock runs a hundred times faster. */
   private RawClient hasty() throws IOException {
     Clock fast =
         new Clock() {
@@ -178,8 +178,9 @@ class RawClientTest {
   }
 
   /**
-   * One region, led by the first of its peers. The address of the leader's store is a closed port
-   * for the first {@code refusals}; that of any other leads to the same server.
+   * Returns a fake PD with one region, led by the first of its peers. The leader's store resolves
+   * to a closed port for the first {@code refusals} lookups; all other lookups return the test
+   * server.
    */
   private PdClient pd(List<Peer> peers) throws IOException {
     int closed;
@@ -221,7 +222,7 @@ class RawClientTest {
                 });
   }
 
-  /** Takes every write and cuts off the first answer. */
+  /** Accepts every write and drops the first response. */
   private static final class CuttingStore extends TikvGrpc.TikvImplBase {
     final AtomicInteger deletes = new AtomicInteger();
     final AtomicInteger swaps = new AtomicInteger();

@@ -34,7 +34,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Members of a PD over real sockets that share their state, one of which leads. */
+/**
+ * A fake PD cluster on real sockets. Its members share their state, and one of them is the leader.
+ */
 final class FakePd implements AutoCloseable {
   static final long CLUSTER = 77;
 
@@ -78,12 +80,12 @@ final class FakePd implements AutoCloseable {
     tsoStreams.clear();
   }
 
-  /** The leader takes requests for timestamps and does not answer, as a stopped process. */
+  /** Makes the leader accept TSO requests without responding, like a frozen process. */
   void hushLeader() {
     silent = true;
   }
 
-  /** The silent leader answers what it was asked last. */
+  /** Makes the frozen leader answer its last request. */
   void answerLate() {
     silent = false;
     late.run();
@@ -100,7 +102,7 @@ final class FakePd implements AutoCloseable {
             .build());
   }
 
-  /** Moves leadership; the old leader, which is silent, does not notice. */
+  /** Moves leadership without breaking the streams to the frozen old leader. */
   void electAnother(int member) {
     leader = member;
     silent = false;
@@ -111,7 +113,7 @@ final class FakePd implements AutoCloseable {
     servers.get(leader).shutdownNow();
   }
 
-  /** Only the first members belong to the cluster yet. */
+  /** Limits the cluster to its first {@code members} members. */
   void join(int members) {
     joined = members;
   }
@@ -120,7 +122,7 @@ final class FakePd implements AutoCloseable {
     leaderKnown = !forget;
   }
 
-  /** As when all members have only just started. */
+  /** Omits the cluster ID from responses, as members do just after they start. */
   void forgetCluster(boolean forget) {
     clusterKnown = !forget;
   }

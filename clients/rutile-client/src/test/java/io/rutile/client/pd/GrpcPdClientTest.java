@@ -68,7 +68,7 @@ class GrpcPdClientTest {
     assertThat(client.allocId(1).join()).isEqualTo(1);
   }
 
-  /** Else all that a client knows of may be gone when it looks for the next leader. */
+  /** Otherwise, every known member may be gone by the time the client looks for a new leader. */
   @Test
   void membersThatJoinLaterAreLearnt() {
     pd.join(1);
@@ -102,7 +102,9 @@ class GrpcPdClientTest {
     assertThat(pd.tsoRequests.get()).isLessThan(10_000);
   }
 
-  /** Until there is a new leader the others name the old one, which is not asked again. */
+  /**
+   * Until there is a new leader, the members name the old one, and the request is not resent to it.
+   */
   @Test
   void aLeaderThatDoesNotAnswerIsGivenUpForAnother() throws Exception {
     long before = client.tso().join();
@@ -122,7 +124,9 @@ class GrpcPdClientTest {
     assertThat(pd.tsoRequests.get()).isEqualTo(requests);
   }
 
-  /** Returns when the client has looked for another leader some times. */
+  /**
+   * Freezes the leader, requests a timestamp, and waits for the client to run a few discoveries.
+   */
   private CompletableFuture<Long> askSilentLeader() {
     int discoveries = pd.discoveries.get();
     pd.hushLeader();
@@ -192,7 +196,7 @@ class GrpcPdClientTest {
             PdException.class, e -> assertThat(e.kind()).isEqualTo(PdException.Kind.UNIMPLEMENTED));
   }
 
-  /** As by PD 8.5, which lacks the calls of PD 9. */
+  /** The fake behaves like PD 8.5, which lacks the RPCs of PD 9. */
   @Test
   void anOlderPdIsAskedForSafePointsInItsOwnWay() {
     assertThat(PdClient.await(client.getGcSafePoint())).isEqualTo(40);

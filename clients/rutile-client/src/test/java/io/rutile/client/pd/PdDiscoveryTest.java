@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Finding PD's leader when addresses are retired or reused. */
+/** Tests leader discovery when addresses are retired or reused. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class PdDiscoveryTest {
   private static final long CLUSTER = 7;

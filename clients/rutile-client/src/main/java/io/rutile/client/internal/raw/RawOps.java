@@ -161,12 +161,12 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         .thenApply(done -> found);
   }
 
-  /** Of several entries with one key, the last wins. */
+  /** If a key appears more than once, the last entry wins. */
   public CompletableFuture<Void> putAll(List<Entry> entries, long ttlSeconds) {
     return putAll(pairFanout(), entries, ttlSeconds);
   }
 
-  /** The same with one request for each region, which must fit a Raft entry. */
+  /** Like {@link #putAll}, but with one request per region, which must fit in a Raft entry. */
   public CompletableFuture<Void> putAllByRegion(List<Entry> entries) {
     return putAll(pairFanout().wholeRegions(), entries, NO_TTL);
   }

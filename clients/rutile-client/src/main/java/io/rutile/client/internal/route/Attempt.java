@@ -22,10 +22,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to one peer, and what its failure means.
+ * One attempt to send a request to a peer. It interprets the response or failure.
  *
  * <p>A frozen or partitioned store looks like a slow one, and resending to a slow one only adds to
- * its load. So a request without a response is given up before its deadline only when PD names
+ * its load. So a request without a response is abandoned before its deadline only when PD names
  * another leader. The {@link Watchdog} polls for both.
  */
 final class Attempt<Q extends MessageLite, A> {
@@ -73,7 +73,7 @@ final class Attempt<Q extends MessageLite, A> {
     if (backoff.isOver(now)) {
       return failedFuture(backoff.timedOut());
     }
-    // Patience grows with the request's age, in case it is PD that is out of date.
+    // Older requests wait longer before checking, in case PD's leader information is stale.
     nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
     ServerTarget store = new ServerTarget(cluster.pd().clusterId(), storeId(), address);
     Call<A> call = cluster.transport().send(store, rpc, request);
@@ -169,7 +169,7 @@ final class Attempt<Q extends MessageLite, A> {
     }
   }
 
-  /** Not null for a status that another attempt would get too. */
+  /** Returns the error kind if a retry would get the same status, and otherwise null. */
   private static @Nullable Kind refusalOf(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, UNAUTHENTICATED -> Kind.PERMISSION_DENIED;

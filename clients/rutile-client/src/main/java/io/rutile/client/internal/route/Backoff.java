@@ -11,17 +11,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadline and the growing pauses of one request. It also knows how the request fails: once an
- * attempt at a write has gone unanswered, the result is undetermined however later attempts fail.
+ * The deadline and exponential backoff of one request. It also determines how the request fails:
+ * once an attempt at a write has gone unanswered, the result is undetermined however later attempts
+ * fail.
  *
- * <p>The attempts of a request follow one another, but on any thread. Parallel requests each get a
- * {@link #fork}.
+ * <p>The attempts of a request are sequential, but may run on any thread. Parallel requests each
+ * get a {@link #fork}.
  */
 public final class Backoff {
   private static final long FIRST_MILLIS = 2;
   private static final long LARGEST_MILLIS = 100;
 
-  /** The most that pausing adds to the time that a region needs to elect a leader. */
+  /** Caps the delay that backoff adds to a leader election. */
   private static final long LARGEST_FOR_LEADER_MILLIS = 30;
 
   /** More redirects than this in a row suggest that two stores point at each other. */
@@ -56,7 +57,10 @@ public final class Backoff {
     this.deadlineNanos = startNanos + timeout.toNanos();
   }
 
-  /** For one of several requests of an operation: a full timeout, and doubt reaches this one. */
+  /**
+   * Returns a backoff for a sub-request, with a full timeout. Its undetermined state propagates
+   * here.
+   */
   public Backoff fork() {
     return new Backoff(cluster, timeout, this);
   }
@@ -121,7 +125,7 @@ public final class Backoff {
     return await(future, () -> cluster.pdFailure("no response from PD"));
   }
 
-  /** The same for a place in the queue for the lock of a user's key. */
+  /** Waits in the queue for a key's lock, and times out at the deadline. */
   public <T> CompletableFuture<T> awaitLock(
       CompletableFuture<T> future, String reason, byte[] key) {
     lockedKey = key;
@@ -165,7 +169,7 @@ public final class Backoff {
     return pause(reason, cause, LARGEST_FOR_LEADER_MILLIS);
   }
 
-  /** No pause, as a rule: the store has said where to go. */
+  /** Retries at once, since the store has said where to go. Repeated redirects back off. */
   CompletableFuture<Void> redirect(String reason) {
     lastReason = reason;
     return ++redirects <= FREE_REDIRECTS ? completedFuture(null) : pauseForLeader(reason, null);

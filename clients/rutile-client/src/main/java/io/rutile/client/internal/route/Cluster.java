@@ -90,7 +90,7 @@ public final class Cluster {
         });
   }
 
-  /** A new timestamp that is at least {@code least}; waits for the TSO to get there. */
+  /** Returns a new timestamp of at least {@code least}, waiting for the TSO to reach it. */
   public CompletableFuture<Long> timestampFrom(long least, Backoff backoff) {
     return Futures.retry(() ->
         timestamp(backoff)
@@ -117,7 +117,7 @@ public final class Cluster {
             failure -> onPdFailure(failure, backoff).thenCompose(again -> askPd(request, backoff)));
   }
 
-  /** Pauses if the failure may pass, and otherwise fails with what it means to the caller. */
+  /** Backs off if the failure is transient, and otherwise fails with the error for the caller. */
   CompletableFuture<Void> onPdFailure(Throwable failure, Backoff backoff) {
     if (!(Futures.unwrap(failure) instanceof PdException refusal)) {
       return failedFuture(failure);
@@ -130,7 +130,10 @@ public final class Cluster {
     return failedFuture(backoff.failure(kind, "PD: " + refusal.getMessage(), refusal));
   }
 
-  /** Why PD does not serve: its leader is out of reach, or else {@code otherwise}. */
+  /**
+   * Describes why PD's leader is unreachable, or returns {@code otherwise} if it is not known to
+   * be.
+   */
   String pdFailure(String otherwise) {
     return pd.leaderFailure()
         .map(failure ->
@@ -139,8 +142,8 @@ public final class Cluster {
   }
 
   /**
-   * What to do about an unreachable address. If the application has dialed it itself, it is not
-   * wrongly advertised, and may well be a gateway's already.
+   * Returns advice for an unreachable address. One that the application supplied cannot be wrongly
+   * advertised, and may already be a gateway's.
    */
   String remedy(String address, String ifAdvertised) {
     return endpoints.contains(ChannelPool.withoutScheme(address))

@@ -11,7 +11,7 @@ public interface Cursor {
   /** The next entries; empty only at the end. */
   CompletableFuture<List<Entry>> nextPage();
 
-  /** Must be called before the application learns of an entry, or of those before it. */
+  /** Must be called before the application sees an entry. It covers the entries before it too. */
   default void onSeen(Entry entry) {}
 
   /** All remaining entries. */

@@ -8,7 +8,7 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.util.HexFormat;
 
-/** Bytes as text that is safe to print, and from which the bytes can be told exactly. */
+/** Escapes bytes as text that is unambiguous and safe to print. */
 public final class Escaped {
   private static final HexFormat HEX = HexFormat.of().withPrefix("\\x");
 
@@ -40,7 +40,7 @@ public final class Escaped {
     }
   }
 
-  /** Whether a terminal shows the character, and does nothing else with it. */
+  /** Whether a terminal displays the character without side effects. */
   public static boolean isPrintable(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,

@@ -41,7 +41,7 @@ public record Fanout<T>(
   /** One attempt at one batch. */
   @FunctionalInterface
   public interface Step<T> {
-    /** Yields false to have the batch sent again; any pause is the step's business. */
+    /** Yields false to have the batch sent again. The step is responsible for any backoff. */
     CompletableFuture<Boolean> send(Route route, List<T> batch, Backoff backoff);
   }
 

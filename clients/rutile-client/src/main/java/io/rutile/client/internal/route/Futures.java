@@ -19,7 +19,7 @@ public final class Futures {
         .thenCompose(result -> result.isPresent() ? completedFuture(result.get()) : retry(step));
   }
 
-  /** Makes {@link #retry} go round again once {@code first} is complete. */
+  /** Makes {@link #retry} run another iteration once {@code first} is complete. */
   public static <T> CompletableFuture<Optional<T>> retryAfter(CompletableFuture<?> first) {
     return first.thenApply(done -> Optional.empty());
   }

@@ -72,7 +72,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return key.startsWith(unsafeWrap(prefix)) ? fromResponse(key) : key.toByteArray();
   }
 
-  /** The same, quoted for an error message. */
+  /** Returns {@link #userKey}, quoted for an error message. */
   public String describe(ByteString key) {
     return '"' + Escaped.of(userKey(key)) + '"';
   }

@@ -56,7 +56,7 @@ public final class RegionCache {
     return load(pd -> pd.getRegion(regionKey), backoff);
   }
 
-  /** The same if it is in the cache. */
+  /** Returns the cached region that holds a request key, or null. */
   public @Nullable Route cached(byte[] key) {
     Map.Entry<byte[], Route> floor = byStart.floorEntry(key);
     return floor != null && floor.getValue().contains(key) ? floor.getValue() : null;
@@ -133,9 +133,7 @@ public final class RegionCache {
     }
   }
 
-  /**
-   * The address of a store; fails with a {@link PdException} if PD has to be asked and cannot say.
-   */
+  /** Returns the address of a store. Fails with a {@link PdException} if the lookup in PD fails. */
   public CompletableFuture<String> address(long storeId) {
     CompletableFuture<String> known = addresses.get(storeId);
     return known != null ? known : loadAddress(storeId);

@@ -17,14 +17,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Visits the leader of each region of a range in key order, for bulk and administrative calls. When
- * a region refuses, it may have split, merged or moved, so the rest of the range is looked up again
- * after a {@link Backoff#delay}.
+ * Visits the leader of each region of a range in key order, for bulk and administrative calls. A
+ * region that rejects the call may have split, merged or moved, so the rest of the range is looked
+ * up again after a {@link Backoff#delay}.
  *
  * <p>Unlike the {@link Router}, it blocks, and waits only through its clock, so that a simulation
  * can run it. Keys are region bounds. Immutable.
  *
- * @param patience how long it pauses in all, without progress, before it gives up
+ * @param patience the total backoff without progress after which it gives up
  */
 public record RegionWalk(Regions regions, Clock clock, Duration patience) {
   private static final int PAGE_REGIONS = 128;

@@ -5,9 +5,9 @@ import io.rutile.base.error.RutileException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A request that failed after all the retries that made sense. */
+/** Thrown when a request fails and no further retry can help. */
 public final class RequestException extends RutileException {
-  /** How a store starts the error text of a command that it denies. */
+  /** The prefix of a store's error text when it denies a command. */
   private static final String DENIED = "PERMISSION_DENIED";
 
   /** The prefix of the error when a PD outage leaves an API V2 raw write without a timestamp. */
@@ -19,7 +19,7 @@ public final class RequestException extends RutileException {
     CONFLICT(ErrorCategory.RETRY_LATER),
     DEADLOCK(ErrorCategory.RETRY_LATER),
     ALREADY_EXISTS(ErrorCategory.CALLER),
-    /** Refused for good; the message is the server's. */
+    /** Rejected permanently; the message is the server's. */
     REJECTED(ErrorCategory.CALLER),
     PERMISSION_DENIED(ErrorCategory.CALLER),
     /** The timestamp is below the GC safe point. */
@@ -59,7 +59,7 @@ public final class RequestException extends RutileException {
     initCause(cause);
   }
 
-  /** A refusal that a store has put into a response as text. */
+  /** Converts the error text of a store's response. */
   public static RequestException refusal(String error) {
     if (isDenial(error)) {
       return new RequestException(Kind.PERMISSION_DENIED, error);
@@ -95,7 +95,7 @@ public final class RequestException extends RutileException {
     return failure;
   }
 
-  /** This failure, for a request whose effect does not matter because it cannot commit anything. */
+  /** Returns this failure as a definite one, for a request that cannot commit anything. */
   public RequestException withoutDoubt() {
     if (kind != Kind.UNDETERMINED) {
       return this;

@@ -17,7 +17,7 @@ public final class Route {
   private final byte[] end;
   private final Context context;
 
-  /** How many peers were tried in vain since PD named the leader. */
+  /** How many peers have been tried without success since PD named the leader. */
   private final int misses;
 
   public Route(Region meta, Peer leader, Keyspace keyspace) {
@@ -37,7 +37,7 @@ public final class Route {
     this.misses = misses;
   }
 
-  /** What a request for a peer of a region carries. */
+  /** Builds the request context for a peer of a region. */
   public static Context contextOf(Region region, Peer peer) {
     return Context.newBuilder()
         .setRegionId(region.getId())
@@ -73,12 +73,14 @@ public final class Route {
     return Bytes.inRange(requestKey, start, end);
   }
 
-  /** Whether the region reaches up to an upper bound, an empty one being the greatest. */
+  /** Whether the region extends to an upper bound. An empty bound means infinity. */
   public boolean reaches(byte[] bound) {
     return end.length == 0 || (bound.length > 0 && Bytes.compare(end, bound) >= 0);
   }
 
-  /** A region that was cut between two encoded keys can hold none. */
+  /**
+   * Whether the region holds no keys, which happens if both bounds fall between two encoded keys.
+   */
   boolean isEmpty() {
     return !meta.getEndKey().isEmpty() && Bytes.compare(start, end) >= 0;
   }

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
- * Sends a request to the region of a key, and retries for as long as another store or a later time
- * may succeed. Safe for use by any thread.
+ * Sends a request to the region of a key, and retries while another store or a later attempt may
+ * succeed. Safe for use by any thread.
  */
 public final class Router {
   private final Cluster cluster;
@@ -118,7 +118,7 @@ public final class Router {
         || error.hasDiskFull();
   }
 
-  /** A peer that names an unreachable leader will soon know better, so it is asked again. */
+  /** A peer that names an unreachable leader will soon learn the new one, so it is asked again. */
   private CompletableFuture<Void> onNotLeader(
       Route route, NotLeader refusal, String reason, Backoff backoff) {
     if (!refusal.hasLeader()) {

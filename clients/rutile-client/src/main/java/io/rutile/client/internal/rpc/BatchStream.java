@@ -173,8 +173,8 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   }
 
   /**
-   * The commands fail for good only if the store refused the stream before it answered any, since a
-   * new stream would fare no better. After any other end they may be sent again.
+   * The commands fail permanently only if the store rejected the stream before answering any, since
+   * a new stream would fare no better. Otherwise they may be resent.
    */
   private Status failureOfCommands(Status status) {
     Status.Code code = status.getCode();
@@ -205,7 +205,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
       if (response.getCmdCase().getNumber() == request.getCmdCase().getNumber()) {
         complete(unwrap.apply(response));
       } else if (response.getCmdCase() == Response.CmdCase.CMD_NOT_SET) {
-        // An empty item is how a store says that it does not know the outcome of a write.
+        // A store sends an empty item when the outcome of a write is unknown.
         fail(Status.UNAVAILABLE.withDescription("result undetermined"));
       } else {
         fail(Status.INTERNAL.withDescription("no response to " + request.getCmdCase()));

@@ -10,12 +10,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What it takes to find out later whether a transaction committed. Applications store its text, so
+ * Identifies a commit, so that its outcome can be determined later. Applications store its text, so
  * every later release must read this format: unpadded base64url of a version byte, the components
  * in order, and a CRC-32C of all that.
  *
- * <p>Anywhere but in its own cluster and keyspace, the transaction would look as if it had never
- * committed. So would one whose token has lost a character. Both are therefore refused.
+ * <p>In another cluster or keyspace, the transaction would look as if it had never committed. So
+ * would one whose token has lost a character. Both are therefore refused.
  *
  * @param keyspaceId {@link #NO_KEYSPACE} under API V1
  * @param primary a request key
@@ -68,7 +68,7 @@ record CommitToken(long clusterId, int keyspaceId, long startTs, ByteString prim
     return Base64.getUrlEncoder().withoutPadding().encodeToString(out.array());
   }
 
-  /** Of everything but the last four bytes. */
+  /** Covers everything except the last four bytes. */
   private static int checksum(byte[] bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, bytes.length - Integer.BYTES);

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A service safe point that keeps GC from a timestamp. It is renewed in the background, so a reader
- * may stall for any time, and it lapses a TTL after its process has died.
+ * A service safe point that protects a timestamp from GC. It is renewed in the background, so a
+ * reader may stall indefinitely, and it expires one TTL after its process dies.
  *
- * <p>It is only a courtesy to the reader: {@link GcGuard} still checks every read. So a tenant, who
- * may not hold GC, reads without one. Safe for use by any thread.
+ * <p>Correctness does not depend on it: {@link GcGuard} still checks every read. So a tenant
+ * without permission to hold back GC reads without one. Safe for use by any thread.
  */
 public final class GcHold {
   private static final Logger LOG = LoggerFactory.getLogger(GcHold.class);
@@ -43,7 +43,7 @@ public final class GcHold {
     this.timeout = timeout;
   }
 
-  /** Fails with SNAPSHOT_TOO_OLD if it comes too late. */
+  /** Fails with SNAPSHOT_TOO_OLD if the safe point has already passed the timestamp. */
   CompletableFuture<GcHold> acquire() {
     return update(ttl)
         .handle((safePoint, failure) -> {
@@ -80,12 +80,12 @@ public final class GcHold {
     return false;
   }
 
-  /** Stops renewing, and leaves the hold to lapse. */
+  /** Stops renewing, and lets the hold expire. */
   public synchronized void abandon() {
     renewing = false;
   }
 
-  /** Removes the hold in the background, unless it was abandoned. If that fails, it lapses. */
+  /** Removes the hold in the background, unless it was abandoned. If that fails, it expires. */
   public synchronized void release() {
     if (renewing) {
       renewing = false;

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What a store's key error means to the caller. */
+/** Translates a store's key errors into client exceptions. */
 final class KeyErrors {
   private static final Pattern KEY_TOO_LARGE =
       Pattern.compile("KeyTooLarge \\{ size: \\d+, limit: (\\d{1,9}) }");
@@ -89,7 +89,7 @@ final class KeyErrors {
         .withKey(keyspace.userKey(key));
   }
 
-  /** Whether other transactions have taken this one for dead and removed its locks. */
+  /** Whether another transaction has considered this one expired and rolled it back. */
   static boolean isRolledBack(KeyError error) {
     return error.hasTxnLockNotFound()
         || error.getConflict().getReason() == WriteConflict.Reason.SelfRolledBack

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * Limits how many of a client's transactions queue at a store for one key; the others wait here, in
- * order of arrival. A store turns a waiter away after a second, so a long queue there would cost
+ * order of arrival. A store times out a waiter after a second, so a long queue there would cost
  * each transaction one more request for every second that it waits.
  *
  * <p>The stores' deadlock detection cannot see these waits, so only a transaction that holds no

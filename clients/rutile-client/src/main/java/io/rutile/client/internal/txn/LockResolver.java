@@ -21,9 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Gets other transactions' locks out of the way. A lock's primary decides: the lock is committed or
- * rolled back if its transaction has ended or expired, and left alone otherwise. Safe for use by
- * any thread.
+ * Resolves other transactions' locks. A lock's primary decides: the lock is committed or rolled
+ * back if its transaction has ended or expired, and left alone otherwise. Safe for use by any
+ * thread.
  */
 public final class LockResolver {
   /** Locks that one status check decides. The check differs for pessimistic ones. */
@@ -44,7 +44,7 @@ public final class LockResolver {
     this.statusCheck = statusCheck;
   }
 
-  /** For GC: a resolver that takes every transaction for expired. */
+  /** Returns a resolver that treats every transaction as expired, for GC. */
   public static LockResolver ignoringTtls(Router router) {
     return new LockResolver(router, new StatusCheck(router, true));
   }
@@ -59,7 +59,7 @@ public final class LockResolver {
   }
 
   /**
-   * The same for a read that the caller sends itself.
+   * Resolves the locks that blocked a read that the caller sends itself.
    *
    * @return the transactions whose locks that read can ignore
    */

@@ -25,7 +25,7 @@ final class OverlayCursor implements Cursor {
   /** The writes that the scan has not passed yet, in its direction. An empty value is a delete. */
   private final NavigableMap<byte[], Optional<byte[]>> own;
 
-  /** By key. In {@code own}, each has the value that results if nothing is stored. */
+  /** The pending increments by key. {@code own} has their results for a missing stored value. */
   private final Map<byte[], Long> increments;
 
   private long remaining;
@@ -59,7 +59,7 @@ final class OverlayCursor implements Cursor {
     return new OverlayCursor(snapshot.scan(spec.withLimit(limit)), inRange, increments, spec);
   }
 
-  /** In the direction of the scan. */
+  /** Copies the scanned range, ordered in the direction of the scan. */
   private static <V> NavigableMap<byte[], V> copyOfRange(
       NavigableMap<byte[], V> all, ScanSpec spec) {
     NavigableMap<byte[], V> inRange =

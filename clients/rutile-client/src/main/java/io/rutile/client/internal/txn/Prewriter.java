@@ -280,8 +280,9 @@ final class Prewriter {
   }
 
   /**
-   * Whether an earlier prewrite that is still in flight could succeed after this refusal. It amends
-   * the lost lock if the one in its place goes too, and trusts one that a late request takes again.
+   * Whether an earlier prewrite that is still in flight could succeed after this refusal. It would
+   * amend the lost lock if the lock that replaced it is also removed, and would accept a lock that
+   * a delayed request has reacquired.
    */
   private boolean mayRegainLock(KeyError error) {
     return KeyErrors.isLockTaken(error) || (KeyErrors.isLockLost(error) && locks.mayLockLate());

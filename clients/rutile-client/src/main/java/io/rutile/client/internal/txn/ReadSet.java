@@ -32,7 +32,7 @@ final class ReadSet {
   private final long limitBytes;
   private final Set<byte[]> keys = new TreeSet<>(Bytes.ORDER);
 
-  /** End by start, an empty end being no bound. Ranges that touch are merged. */
+  /** Maps start to end; an empty end is unbounded. Adjacent ranges are merged. */
   private final NavigableMap<byte[], byte[]> ranges = new TreeMap<>(Bytes.ORDER);
 
   private long bytes;

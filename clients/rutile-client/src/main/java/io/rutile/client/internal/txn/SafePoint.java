@@ -42,7 +42,7 @@ public final class SafePoint {
         });
   }
 
-  /** The safe point as PD has it after this call. */
+  /** Returns the safe point from a PD request that is sent after this call. */
   public CompletableFuture<Long> fresh(Backoff backoff) {
     return router.cluster().askPd(this::share, backoff);
   }

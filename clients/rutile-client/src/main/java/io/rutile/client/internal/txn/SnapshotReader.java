@@ -70,7 +70,7 @@ public final class SnapshotReader {
     return gc.verify(true, timeout);
   }
 
-  /** Keeps GC from the timestamp, until the caller releases or abandons the hold. */
+  /** Protects the timestamp from GC until the caller releases or abandons the hold. */
   public CompletableFuture<GcHold> holdGc(String serviceId, Duration ttl) {
     return new GcHold(router, serviceId, timestamp, ttl, timeout).acquire();
   }

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Finds out from its primary key what became of a lock's transaction. A transaction whose TTL has
+ * Determines the status of a lock's transaction from its primary key. A transaction whose TTL has
  * passed is decided here: it is rolled back, unless it used async commit and all its prewrites have
  * succeeded. Stateless.
  */
@@ -107,7 +107,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
         backoff);
   }
 
-  /** Asking about a secondary key that is not locked makes sure that it never will be. */
+  /** Checking a secondary key that is not locked also prevents it from being locked later. */
   private CompletableFuture<TxnStatus> decideAsyncCommit(
       LockInfo lock, LockInfo primary, long readTs, Backoff backoff) {
     Queue<LockInfo> locks = new ConcurrentLinkedQueue<>(List.of(primary));
@@ -157,7 +157,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
   }
 
   /**
-   * @param keys none for all keys of the region
+   * @param keys empty for all keys of the region
    */
   static ResolveLockRequest resolveRequest(
       Context context, LockInfo lock, long commitTs, List<ByteString> keys) {

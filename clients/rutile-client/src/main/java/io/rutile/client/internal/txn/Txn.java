@@ -290,7 +290,7 @@ public final class Txn {
     return committer == null ? interrupt : committer.token().undetermined(interrupt);
   }
 
-  /** Does all that precedes the prewrite. Yields nothing if there is nothing to commit. */
+  /** Runs every step before the prewrite. Yields nothing if there is nothing to commit. */
   private CompletableFuture<Optional<Committer>> prepare(
       WriteBuffer writes, boolean lockBlindWrites) {
     List<byte[]> toLock = new ArrayList<>(writes.increments().keySet());

@@ -64,7 +64,7 @@ final class WriteBuffer {
   }
 
   /**
-   * @throws RequestException REJECTED if the sum overflows, or a buffered value is no counter
+   * @throws RequestException REJECTED if the sum overflows, or a buffered value is not a counter
    */
   void add(byte[] key, long delta) {
     Optional<byte[]> own = writes.get(key);

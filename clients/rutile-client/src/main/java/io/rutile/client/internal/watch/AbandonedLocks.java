@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 final class AbandonedLocks {
   private static final int PAGE_LOCKS = 256;
 
-  /** Younger transactions are almost always alive, and many. */
+  /** Younger transactions are numerous and almost always alive. */
   private static final long AGE_MILLIS_MIN = 1_000;
 
   private final Router router;

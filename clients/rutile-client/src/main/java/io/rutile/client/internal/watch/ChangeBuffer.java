@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Sorts the changes of a watch, and hands them to its consumer once nothing can precede them.
  *
  * <p>It holds the changes from {@link #floor} up to {@link #ceiling}. Normally there is no ceiling.
- * When a change is dropped for lack of memory, or arrives without its value, the ceiling comes down
- * to it and everything from there on is ignored. Once the consumer reaches the ceiling, it becomes
- * the floor of a {@link #rewind}. The first change is never dropped, so each pass makes progress.
+ * When a change is dropped for lack of memory, or arrives without its value, the ceiling is lowered
+ * to it and all later changes are ignored. Once the consumer reaches the ceiling, it becomes the
+ * floor of a {@link #rewind}. The first change is never dropped, so each pass makes progress.
  *
  * <p>The watch thread fills it and any thread may consume. Callbacks run outside the monitor.
  */
@@ -209,7 +209,7 @@ public final class ChangeBuffer {
     return delivery;
   }
 
-  /** Waits until {@link #poll} has something to say, for at most so long; may return early. */
+  /** Waits up to {@code nanos} for a change, a failure or a close. May return early. */
   public void await(long nanos) throws InterruptedException {
     CountDownLatch signal;
     synchronized (this) {
@@ -224,7 +224,9 @@ public final class ChangeBuffer {
     boolean unused = signal.await(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Runs the callback once, as soon as {@link #poll} has something to say. It must not block. */
+  /**
+   * Runs the callback once, as soon as there is a change, a failure or a close. It must not block.
+   */
   void whenReady(Runnable callback) {
     synchronized (this) {
       onReady = callback;

@@ -38,7 +38,7 @@ public interface Feeds {
 
   /** One subscription. */
   interface Feed {
-    /** Asks the store to advance the resolved ts to this timestamp soon, if it knows how. */
+    /** Asks the store to advance the resolved ts to this timestamp soon, if it supports that. */
     void hurry(long timestamp);
 
     /** Tries to get the resolved ts moving again, by resolving abandoned locks. */
@@ -47,7 +47,7 @@ public interface Feeds {
     /** Whether the region is by now known to be led elsewhere. Makes no request. */
     boolean hasMoved();
 
-    /** The listener hears nothing more. */
+    /** Ends the subscription. The listener gets no further events. */
     void cancel();
   }
 

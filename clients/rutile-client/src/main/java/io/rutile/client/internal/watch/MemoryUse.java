@@ -2,7 +2,7 @@ package io.rutile.client.internal.watch;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The bytes that one watch holds, which also count towards its client's total. Any thread. */
+/** Tracks the bytes that one watch holds, and adds them to its client's total. Thread-safe. */
 final class MemoryUse {
   /** The approximate size of the objects around a key and its value. */
   static final long OVERHEAD_BYTES = 160;

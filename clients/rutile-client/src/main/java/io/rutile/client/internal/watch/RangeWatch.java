@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Keeps every key of a range subscribed to, and the range's {@link ChangeBuffer} informed of how
- * far it is complete.
+ * Maintains the subscriptions that cover a key range, and advances the resolved ts of the range's
+ * {@link ChangeBuffer}.
  *
- * <p>A subscription ends at any split, merge or change of leader. Its span is then subscribed to
- * again from its own resolved ts, so nothing is lost; what arrives twice is still in the buffer,
- * which ignores it. Owned by the watch thread.
+ * <p>A subscription ends at any split, merge or leader change. Its span is then resubscribed from
+ * its own resolved ts, so nothing is lost; a change that arrives twice is still in the buffer,
+ * which ignores the duplicate. Owned by the watch thread.
  */
 public final class RangeWatch implements Subscription.Owner {
   /**

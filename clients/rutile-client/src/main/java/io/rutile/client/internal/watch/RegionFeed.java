@@ -152,7 +152,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
       } else {
         regionError.setEpochNotMatch(error.getEpochNotMatch());
       }
-      // The watch makes its own pause.
+      // The watch backs off by itself.
       router.onRegionError(route, regionError.build(), router.backoff(UNBLOCK_TIMEOUT));
     }
   }

@@ -12,8 +12,8 @@ import java.util.Map;
  * Turns the rows of one subscription into changes. A two-phase commit arrives as a PREWRITE, which
  * has the value, and a COMMIT, which has the timestamp.
  *
- * <p>Until INITIALIZED, TiKV interleaves new rows with those of its scan, so a COMMIT or ROLLBACK
- * can overtake its PREWRITE; they are put off until then. Owned by the watch thread.
+ * <p>Until INITIALIZED, TiKV interleaves new rows with those of its incremental scan, so a COMMIT
+ * or ROLLBACK can overtake its PREWRITE; they are deferred until then. Owned by the watch thread.
  */
 final class RowMatcher {
   private record LockId(long startTs, ByteString key) {
@@ -115,7 +115,7 @@ final class RowMatcher {
     settleDeferred();
   }
 
-  /** Frees all memory for good. */
+  /** Releases all memory permanently. */
   void close() {
     prewrites.clear();
     deferred.clear();

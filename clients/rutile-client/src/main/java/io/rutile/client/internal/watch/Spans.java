@@ -50,7 +50,7 @@ final class Spans {
     count(span.resolvedTs, -1);
   }
 
-  /** Replaces two neighbors by one span, which is as far behind as either. */
+  /** Merges two adjacent spans into one with the lower of their resolved timestamps. */
   Span join(Span one, Span other) {
     remove(one);
     remove(other);

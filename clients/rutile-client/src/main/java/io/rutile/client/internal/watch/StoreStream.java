@@ -30,7 +30,7 @@ final class StoreStream {
   private static final Metadata.Key<String> WATCH =
       Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** TiKV enables the parts of the protocol that this version of TiCDC knows. */
+  /** TiKV enables the protocol features that this version of TiCDC supports. */
   private static final String PROTOCOL_VERSION = "7.5.0";
 
   private static final int MESSAGES_AHEAD = 8;

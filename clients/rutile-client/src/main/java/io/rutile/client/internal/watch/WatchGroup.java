@@ -61,7 +61,7 @@ public final class WatchGroup {
     stalled.stream().limit(UNBLOCKS_PER_TICK).forEach(Subscription::unblock);
   }
 
-  /** The watch that holds the most pays, not the one whose rows came last. */
+  /** Sheds from the watch that holds the most memory, not the one whose rows came last. */
   void enforceLimit() {
     while (usedBytes.get() > limitBytes) {
       Optional<RangeWatch> largest =

@@ -74,7 +74,7 @@ final class ModelCluster implements Feeds {
     return feeds.size();
   }
 
-  /** One thing that makes progress. */
+  /** Takes one random step that makes progress. */
   void step() {
     switch (random.nextInt(8)) {
       case 0 -> anyOf(txns, this::finishOneLock);
@@ -233,7 +233,7 @@ final class ModelCluster implements Feeds {
     feeds.stream().filter(feed -> !regions.contains(feed.region)).forEach(ModelFeed::end);
   }
 
-  /** A store crashes, which loses what it had queued, or freezes without a word. */
+  /** Crashes a store, which loses its queued events, or freezes it silently. */
   void failOver() {
     anyOf(
         feeds,

@@ -22,7 +22,7 @@ class WatchModelTest {
   private static final int STEPS_PER_TICK = 100;
   private static final int SETTLING_STEPS_MAX = 1_000_000;
 
-  /** More than any change of the model takes. */
+  /** An upper bound on the size of a change in the model. */
   private static final long CHANGE_BYTES = MemoryUse.OVERHEAD_BYTES + 10;
 
   private final Queue<Runnable> thread = new ArrayDeque<>();
@@ -225,14 +225,17 @@ class WatchModelTest {
       if (betweenCommits && random.nextInt(30) == 0) {
         watch.buffer().close();
         for (int i = 0; i < 30; i++) {
-          step(); // The watch thread has yet to hear of it.
+          step(); // The watch thread has not seen the close yet.
         }
         close();
         open(watch.buffer().checkpoint());
       }
     }
 
-    /** It has a prefix of the history, which includes everything up to its checkpoint. */
+    /**
+     * Asserts that it has received a prefix of the history, including everything up to its
+     * checkpoint.
+     */
     void verify() {
       List<Version> expected =
           cluster.history.stream()
