@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(120)
 class RutileTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Bytes KEY = Bytes.of("k");
   private static final String DENIED = "PERMISSION_DENIED: alice may not write k";
 
@@ -66,7 +66,7 @@ class RutileTest {
     db =
         Rutile.connect(
             cluster.address(),
-            ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(PATIENCE));
+            ClientOptions.DEFAULT.withConnectTimeout(TIMEOUT).withTimeout(TIMEOUT));
   }
 
   @AfterEach
@@ -103,7 +103,7 @@ class RutileTest {
 
   private void awaitReceived(int commands) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)
         .until(() -> cluster.received.size() == commands);
   }
@@ -194,7 +194,7 @@ class RutileTest {
     txn.put(KEY, KEY);
     cluster.safePoint = txn.startTimestamp() + 1;
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() ->
             assertThatThrownBy(() -> txn.get(Bytes.EMPTY))
                 .isInstanceOf(SnapshotTooOldException.class));
@@ -207,8 +207,7 @@ class RutileTest {
   void anExecutorThatRejectsDoesNotHideACommit() {
     ExecutorService stopped = Executors.newSingleThreadExecutor();
     stopped.shutdown();
-    ClientOptions options =
-        ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(PATIENCE);
+    ClientOptions options = ClientOptions.DEFAULT.withConnectTimeout(TIMEOUT).withTimeout(TIMEOUT);
     try (Rutile client = Rutile.connect(cluster.address(), options.withExecutor(stopped))) {
       Transaction txn = client.begin();
       txn.put(KEY, KEY);
@@ -281,13 +280,13 @@ class RutileTest {
   void aTimeoutIsUndeterminedOnlyForAWriteThatWasSent() {
     db.raw().get(KEY);
     cluster.script = request -> new CompletableFuture<>();
-    RawKv hasty = db.raw().withTimeout(Duration.ofMillis(50));
+    RawKv shortTimeout = db.raw().withTimeout(Duration.ofMillis(50));
 
-    assertThatThrownBy(() -> hasty.get(KEY))
+    assertThatThrownBy(() -> shortTimeout.get(KEY))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("timed out after 50 ms");
     CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);
-    await().atMost(PATIENCE).until(() -> cluster.received.stream().anyMatch(Request::hasRawPut));
+    await().atMost(TIMEOUT).until(() -> cluster.received.stream().anyMatch(Request::hasRawPut));
     db.close();
     assertThatThrownBy(put::join).cause().isInstanceOf(UndeterminedException.class);
   }
@@ -296,7 +295,7 @@ class RutileTest {
   void aSilentLeaderIsWaitedForUntilPdNamesAnother() {
     once(new CompletableFuture<>());
     CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);
-    await().atMost(PATIENCE).until(() -> cluster.regionLookups.get() > 2);
+    await().atMost(TIMEOUT).until(() -> cluster.regionLookups.get() > 2);
     awaitReceived(1);
     cluster.leader = SECOND;
     put.join();
@@ -313,9 +312,9 @@ class RutileTest {
     txn.put(KEY, KEY);
     CompletableFuture<Long> commit = txn.commitAsync();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> cluster.received.stream().anyMatch(Request::hasTxnHeartBeat));
-    await().atMost(PATIENCE).until(() -> cluster.regionLookups.get() > 2); // After half a second.
+    await().atMost(TIMEOUT).until(() -> cluster.regionLookups.get() > 2); // After half a second.
 
     assertThat(cluster.received).filteredOn(Request::hasTxnHeartBeat).hasSize(1);
     assertThat(commit).isNotDone();
@@ -367,10 +366,10 @@ class RutileTest {
   void anOutcomeThatTimesOutIsStillUndetermined() {
     String token = tokenOfACommitInDoubt();
     cluster.script = request -> new CompletableFuture<>();
-    ClientOptions hasty =
-        ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(Duration.ofMillis(50));
+    ClientOptions shortTimeout =
+        ClientOptions.DEFAULT.withConnectTimeout(TIMEOUT).withTimeout(Duration.ofMillis(50));
 
-    try (Rutile other = Rutile.connect(cluster.address(), hasty)) {
+    try (Rutile other = Rutile.connect(cluster.address(), shortTimeout)) {
       assertThatThrownBy(() -> other.outcome(token))
           .isInstanceOfSatisfying(
               UndeterminedException.class, e -> assertThat(e.token()).contains(token));
@@ -401,13 +400,13 @@ class RutileTest {
           cluster.script = next -> next.hasPrewrite() ? retry : succeed(next);
           return breakStream(Status.UNAVAILABLE);
         };
-    Transaction txn = db.begin(TransactionOptions.OPTIMISTIC.withLockTtl(PATIENCE));
+    Transaction txn = db.begin(TransactionOptions.OPTIMISTIC.withLockTtl(TIMEOUT));
     txn.put(KEY, KEY);
     CompletableFuture<Long> commit = txn.commitAsync();
     awaitReceived(2);
     cluster.safePoint = txn.startTimestamp() + 1;
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() ->
             assertThatThrownBy(() -> txn.get(Bytes.EMPTY))
                 .isInstanceOf(SnapshotTooOldException.class));
@@ -465,7 +464,7 @@ class RutileTest {
 
     for (ThrowingCallable request : requests) {
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .untilAsserted(() ->
               assertThatThrownBy(request)
                   .hasMessageContaining("check that the gateway")
@@ -550,12 +549,12 @@ class RutileTest {
   void aPdThatIsGoneIsNamedWithTheCause() {
     String address = cluster.address();
     cluster.close();
-    ClientOptions hasty = ClientOptions.DEFAULT.withConnectTimeout(Duration.ofMillis(100));
+    ClientOptions shortTimeout = ClientOptions.DEFAULT.withConnectTimeout(Duration.ofMillis(100));
 
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() ->
-            assertThatThrownBy(() -> Rutile.connect(address, hasty))
+            assertThatThrownBy(() -> Rutile.connect(address, shortTimeout))
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContainingAll(address, "refused"));
   }

@@ -86,12 +86,12 @@ public final class BulkClient {
   }
 
   /** Backs up the regions that a store leads, and passes on each response as it arrives. */
-  public void backup(Store store, BackupRequest request, Consumer<BackupResponse> answers) {
+  public void backup(Store store, BackupRequest request, Consumer<BackupResponse> responses) {
     boolean unused =
         call(
             store.getId(),
             channel -> {
-              BackupGrpc.newBlockingStub(channel).backup(request).forEachRemaining(answers);
+              BackupGrpc.newBlockingStub(channel).backup(request).forEachRemaining(responses);
               return true;
             });
   }

@@ -39,7 +39,7 @@ public final class DebugClient {
    * @throws DebugException if the call fails
    */
   public <R> R debug(Function<DebugGrpc.DebugBlockingStub, R> call) {
-    return answered(() -> call.apply(DebugGrpc.newBlockingStub(channel)));
+    return translateErrors(() -> call.apply(DebugGrpc.newBlockingStub(channel)));
   }
 
   /**
@@ -48,10 +48,10 @@ public final class DebugClient {
    * @throws DebugException if the call fails
    */
   public <R> R tikv(Function<TikvGrpc.TikvBlockingStub, R> call) {
-    return answered(() -> call.apply(TikvGrpc.newBlockingStub(channel)));
+    return translateErrors(() -> call.apply(TikvGrpc.newBlockingStub(channel)));
   }
 
-  private <R> R answered(Supplier<R> call) {
+  private <R> R translateErrors(Supplier<R> call) {
     try {
       return call.get();
     } catch (StatusRuntimeException e) {

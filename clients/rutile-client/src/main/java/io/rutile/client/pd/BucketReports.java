@@ -27,7 +27,7 @@ final class BucketReports {
 
   private final LeaderTracker leaders;
   private Map<Long, ReportBucketsRequest> waiting = new LinkedHashMap<>();
-  private boolean underWay;
+  private boolean inFlight;
 
   BucketReports(LeaderTracker leaders) {
 
@@ -39,10 +39,10 @@ final class BucketReports {
         ReportBucketsRequest.newBuilder().setRegionEpoch(epoch).setBuckets(buckets).build();
     synchronized (this) {
       waiting.put(buckets.getRegionId(), request);
-      if (underWay) {
+      if (inFlight) {
         return;
       }
-      underWay = true;
+      inFlight = true;
     }
     next();
   }
@@ -52,7 +52,7 @@ final class BucketReports {
     Map<Long, ReportBucketsRequest> taken;
     synchronized (this) {
       if (waiting.isEmpty()) {
-        underWay = false;
+        inFlight = false;
         return;
       }
       taken = waiting;

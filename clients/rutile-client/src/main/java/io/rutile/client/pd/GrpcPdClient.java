@@ -94,7 +94,7 @@ public final class GrpcPdClient implements PdClient {
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
 
   /** The member list's refresh interval; shorter than it takes to replace all members. */
-  private static final long MEMBERS_SECONDS = 2;
+  private static final long MEMBER_REFRESH_SECONDS = 2;
 
   private final LeaderTracker leaders;
   private final UnaryCalls calls;
@@ -114,7 +114,7 @@ public final class GrpcPdClient implements PdClient {
     this.timestamps = new TimestampBatcher(leaders, timer);
     this.buckets = new BucketReports(leaders);
     timer.scheduleWithFixedDelay(
-        leaders::refresh, MEMBERS_SECONDS, MEMBERS_SECONDS, TimeUnit.SECONDS);
+        leaders::refresh, MEMBER_REFRESH_SECONDS, MEMBER_REFRESH_SECONDS, TimeUnit.SECONDS);
   }
 
   /**

@@ -98,7 +98,7 @@ final class HeartbeatStream implements RegionHeartbeats {
     }
   }
 
-  private void broken(Stream source, String reason) {
+  private void onBroken(Stream source, String reason) {
     synchronized (this) {
       if (closed || source != stream) {
         return;
@@ -165,12 +165,12 @@ final class HeartbeatStream implements RegionHeartbeats {
 
     @Override
     public void onError(Throwable failure) {
-      broken(this, String.valueOf(failure.getMessage()));
+      onBroken(this, String.valueOf(failure.getMessage()));
     }
 
     @Override
     public void onCompleted() {
-      broken(this, "stream closed by PD");
+      onBroken(this, "stream closed by PD");
     }
   }
 }

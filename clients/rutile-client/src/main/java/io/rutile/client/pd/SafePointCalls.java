@@ -146,11 +146,11 @@ final class SafePointCalls {
   }
 
   static <T> CompletableFuture<T> orElse(
-      CompletableFuture<T> answer, Supplier<CompletableFuture<T>> before) {
+      CompletableFuture<T> answer, Supplier<CompletableFuture<T>> fallback) {
     return answer.exceptionallyCompose(failure ->
         UnaryCalls.toPdException(UnaryCalls.unwrap(failure)).kind()
                 == PdException.Kind.UNIMPLEMENTED
-            ? before.get()
+            ? fallback.get()
             : failedFuture(failure));
   }
 }

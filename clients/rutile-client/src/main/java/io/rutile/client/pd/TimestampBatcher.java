@@ -38,9 +38,9 @@ final class TimestampBatcher {
   private static final long[] RETRY_MILLIS = {1, 10, 20, 40, 100};
 
   /** How often a pending request is checked, and after how many checks it counts as stalled. */
-  private static final long LOOK_MILLIS = 250;
+  private static final long STALL_CHECK_MILLIS = 250;
 
-  private static final int LOOKS_MAX = 3;
+  private static final int STALL_CHECKS_MAX = 3;
 
   private record Waiter(int count, CompletableFuture<Long> result) {}
 
@@ -54,23 +54,24 @@ final class TimestampBatcher {
   private int failures;
 
   /** The number of checks since the request in flight was sent. */
-  private int looks;
+  private int stallChecks;
 
   TimestampBatcher(LeaderTracker leaders, ScheduledExecutorService timer) {
 
     this.leaders = leaders;
     this.timer = timer;
-    timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(
+        this::checkForStall, STALL_CHECK_MILLIS, STALL_CHECK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /**
    * Rediscovers the leader if a request has stalled. The stream is abandoned only for a new leader:
    * until one is elected no other member could answer, and this one may just be slow.
    */
-  private void look() {
+  private void checkForStall() {
     Stream late;
     synchronized (this) {
-      if (inFlight.isEmpty() || stream == null || ++looks < LOOKS_MAX) {
+      if (inFlight.isEmpty() || stream == null || ++stallChecks < STALL_CHECKS_MAX) {
         return;
       }
       late = stream;
@@ -130,7 +131,7 @@ final class TimestampBatcher {
       count += waiter.count();
     }
     inFlight = batch;
-    looks = 0;
+    stallChecks = 0;
     stream
         .requests()
         .onNext(
@@ -149,7 +150,7 @@ final class TimestampBatcher {
         leaders.leader().thenAccept(members -> open(members.clusterId(), members.knownLeader())),
         (opened, failure) -> {
           if (failure != null) {
-            broken(null, UnaryCalls.unwrap(failure));
+            onBroken(null, UnaryCalls.unwrap(failure));
           }
         });
   }
@@ -172,7 +173,7 @@ final class TimestampBatcher {
     }
   }
 
-  private void answered(Stream source, TsoResponse response) {
+  private void onResponse(Stream source, TsoResponse response) {
     List<Waiter> served;
     synchronized (this) {
       if (source != stream) {
@@ -198,9 +199,9 @@ final class TimestampBatcher {
   }
 
   /** Handles a broken stream or a failed discovery: schedules a retry, or fails all waiters. */
-  private void broken(@Nullable Stream source, Throwable failure) {
+  private void onBroken(@Nullable Stream source, Throwable failure) {
     PdException error = UnaryCalls.toPdException(failure);
-    boolean hopeless =
+    boolean permanent =
         error.kind() == Kind.CLUSTER_ID_MISMATCH || error.kind() == Kind.PERMISSION_DENIED;
     List<Waiter> abandoned = List.of();
     synchronized (this) {
@@ -213,7 +214,7 @@ final class TimestampBatcher {
         waiting.addFirst(inFlight.get(i));
       }
       inFlight = List.of();
-      if (hopeless || ++failures >= TRIES_MAX) {
+      if (permanent || ++failures >= TRIES_MAX) {
         failures = 0;
         abandoned = takeAll();
       } else if (!waiting.isEmpty()) {
@@ -222,7 +223,7 @@ final class TimestampBatcher {
         timer.schedule(this::reconnect, RETRY_MILLIS[pause], TimeUnit.MILLISECONDS);
       }
     }
-    fail(abandoned, hopeless ? error : outage(error));
+    fail(abandoned, permanent ? error : outage(error));
   }
 
   /** The last attempt may have failed in discovery or on the stream; both get the same prefix. */
@@ -276,14 +277,14 @@ final class TimestampBatcher {
 
     @Override
     public void onNext(TsoResponse response) {
-      answered(this, response);
+      onResponse(this, response);
     }
 
     @Override
     public void onError(Throwable failure) {
       ended = true;
       leaders.suspect(leader);
-      broken(this, failure);
+      onBroken(this, failure);
     }
 
     @Override

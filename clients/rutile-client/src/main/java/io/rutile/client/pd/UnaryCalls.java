@@ -80,7 +80,7 @@ final class UnaryCalls {
           leaders.leader().thenAccept(members -> send(members.clusterId(), members.knownLeader())),
           (sent, failure) -> {
             if (failure != null) {
-              again(toPdException(unwrap(failure)));
+              retryOrFail(toPdException(unwrap(failure)));
             }
           });
     }
@@ -115,16 +115,16 @@ final class UnaryCalls {
     private void failed(String leader, Throwable failure) {
       if (LeaderTracker.leaderMayHaveMoved(failure)) {
         leaders.suspect(leader);
-        again(failure);
+        retryOrFail(failure);
       } else {
         result.completeExceptionally(toPdException(failure));
       }
     }
 
-    private void again(Throwable failure) {
-      boolean hopeless =
+    private void retryOrFail(Throwable failure) {
+      boolean permanent =
           failure instanceof PdException refused && refused.kind() != Kind.UNAVAILABLE;
-      if (hopeless || timer.isShutdown() || clock.monotonicNanos() >= deadlineNanos) {
+      if (permanent || timer.isShutdown() || clock.monotonicNanos() >= deadlineNanos) {
         result.completeExceptionally(toPdException(failure));
       } else {
         timer.schedule(this, RETRY_MILLIS, TimeUnit.MILLISECONDS);

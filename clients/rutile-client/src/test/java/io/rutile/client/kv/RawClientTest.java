@@ -68,25 +68,25 @@ class RawClientTest {
   }
 
   @Test
-  void aDeleteThatWasCutOffIsRepeated() {
+  void deleteIsRetriedAfterALostResponse() {
     client.delete(KEY, false);
     assertThat(store.deletes).hasValue(2);
   }
 
   @Test
-  void aDeleteThatMixesWithSwapsIsNotRepeatedOnceItHasLeft() {
+  void atomicDeleteIsNotRetriedOnceSent() {
     assertUndetermined(() -> client.delete(KEY, true));
     assertThat(store.deletes).hasValue(1);
   }
 
   @Test
-  void aSwapIsNotRepeatedOnceItHasLeft() {
+  void swapIsNotRetriedOnceSent() {
     assertUndetermined(() -> client.compareAndSwap(KEY, Optional.empty(), VALUE));
     assertThat(store.swaps).hasValue(1);
   }
 
   @Test
-  void aSwapThatNeverLeftIsRepeated() {
+  void unsentSwapIsRetried() {
     store.cut = false;
     refusals.set(1);
     assertThat(client.compareAndSwap(KEY, Optional.empty(), VALUE).swapped()).isTrue();
@@ -95,18 +95,18 @@ class RawClientTest {
   }
 
   @Test
-  void whatWasCutOffStaysUndeterminedHoweverLaterAttemptsEnd() throws IOException {
+  void lostResponseStaysUndeterminedWhenRetriesFail() throws IOException {
     store.onCut = () -> refusals.set(Integer.MAX_VALUE);
-    RawClient hasty = hasty();
-    assertEnds(KvException.Kind.UNDETERMINED, () -> hasty.delete(KEY, false));
+    RawClient fastClockClient = fastClockClient();
+    assertFailsWith(KvException.Kind.UNDETERMINED, () -> fastClockClient.delete(KEY, false));
     assertThat(store.deletes).hasValue(1);
   }
 
   @Test
-  void whatNeverLeftTimesOutWithoutEffect() throws IOException {
+  void unsentWriteTimesOutWithoutEffect() throws IOException {
     refusals.set(Integer.MAX_VALUE);
-    RawClient hasty = hasty();
-    assertEnds(KvException.Kind.TIMEOUT, () -> hasty.delete(KEY, false));
+    RawClient fastClockClient = fastClockClient();
+    assertFailsWith(KvException.Kind.TIMEOUT, () -> fastClockClient.delete(KEY, false));
     assertThat(store.deletes).hasValue(0);
   }
 
@@ -118,26 +118,26 @@ class RawClientTest {
   }
 
   @Test
-  void aStoreThatFailsInTheMiddleMayHaveDoneItsWork() {
+  void internalErrorIsUndetermined() {
     store.cutBy = Status.INTERNAL;
     assertUndetermined(() -> client.delete(KEY, false));
     assertThat(store.deletes).hasValue(1);
   }
 
   @Test
-  void aStoreThatRefusesHasDoneNothing() {
+  void denialIsADefiniteFailure() {
     store.cutBy = Status.PERMISSION_DENIED;
-    assertEnds(KvException.Kind.ABORTED, () -> client.delete(KEY, false));
+    assertFailsWith(KvException.Kind.ABORTED, () -> client.delete(KEY, false));
   }
 
   @Test
   void theOtherPeersAreAskedBeforePdWhenTheLeaderIsGone() throws IOException {
     store.cut = false;
     refusals.set(Integer.MAX_VALUE);
-    RawClient patient =
+    RawClient twoPeerClient =
         new RawClient(channels, pd(List.of(LEADER, FOLLOWER)), KeyMode.RAW_V1, Clock.system());
     lookupsLeft.set(1);
-    patient.delete(KEY, false);
+    twoPeerClient.delete(KEY, false);
     assertThat(store.deletes).hasValue(1);
   }
 
@@ -146,13 +146,13 @@ class RawClientTest {
     store.cut = false;
     refusals.set(2);
     List<Peer> peers = List.of(LEADER, LEADER.toBuilder().setId(5).build());
-    RawClient patient = new RawClient(channels, pd(peers), KeyMode.RAW_V1, Clock.system());
-    patient.delete(KEY, false);
+    RawClient twoPeerClient = new RawClient(channels, pd(peers), KeyMode.RAW_V1, Clock.system());
+    twoPeerClient.delete(KEY, false);
     assertThat(lookupsLeft).hasValueLessThan(Integer.MAX_VALUE - 1);
   }
 
   /** Returns a client whose clock runs a hundred times faster. */
-  private RawClient hasty() throws IOException {
+  private RawClient fastClockClient() throws IOException {
     Clock fast =
         new Clock() {
           @Override
@@ -169,10 +169,10 @@ class RawClientTest {
   }
 
   private static void assertUndetermined(Runnable call) {
-    assertEnds(KvException.Kind.UNDETERMINED, call);
+    assertFailsWith(KvException.Kind.UNDETERMINED, call);
   }
 
-  private static void assertEnds(KvException.Kind kind, Runnable call) {
+  private static void assertFailsWith(KvException.Kind kind, Runnable call) {
     assertThatThrownBy(call::run)
         .isInstanceOfSatisfying(KvException.class, e -> assertThat(e.kind()).isEqualTo(kind));
   }

@@ -81,7 +81,7 @@ final class FakePd implements AutoCloseable {
   }
 
   /** Makes the leader accept TSO requests without responding, like a frozen process. */
-  void hushLeader() {
+  void freezeLeader() {
     silent = true;
   }
 

@@ -70,7 +70,7 @@ class GrpcPdClientTest {
 
   /** Otherwise, every known member may be gone by the time the client looks for a new leader. */
   @Test
-  void membersThatJoinLaterAreLearnt() {
+  void refreshDiscoversNewMembers() {
     pd.join(1);
     LeaderTracker leaders = new LeaderTracker(channels, pd.endpoints().subList(0, 1));
     assertThat(leaders.discover().join().urls()).hasSize(1);
@@ -106,7 +106,7 @@ class GrpcPdClientTest {
    * Until there is a new leader, the members name the old one, and the request is not resent to it.
    */
   @Test
-  void aLeaderThatDoesNotAnswerIsGivenUpForAnother() throws Exception {
+  void tsoFailsOverFromAFrozenLeader() throws Exception {
     long before = client.tso().join();
     CompletableFuture<Long> waiting = askSilentLeader();
     pd.electAnother(1);
@@ -129,7 +129,7 @@ class GrpcPdClientTest {
    */
   private CompletableFuture<Long> askSilentLeader() {
     int discoveries = pd.discoveries.get();
-    pd.hushLeader();
+    pd.freezeLeader();
     int requests = pd.tsoRequests.get();
     CompletableFuture<Long> waiting = client.tso();
     while (pd.discoveries.get() <= discoveries + 6) {
@@ -147,7 +147,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void timestampsGoOnAfterTheLeaderMoves() {
+  void tsoContinuesAfterALeaderChange() {
     long before = client.tso().join();
     pd.lead(2);
     assertThat(client.tso().join()).isGreaterThan(before);
@@ -155,7 +155,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void aRequestIsRepeatedOnTheNewLeader() {
+  void requestIsRetriedOnTheNewLeader() {
     assertThat(client.allocId(10).join()).isEqualTo(1);
     pd.lead(1);
     assertThat(client.allocId(5).join()).isEqualTo(11);
@@ -173,7 +173,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void anErrorOfTheHeaderIsTyped() {
+  void headerErrorIsTyped() {
     assertThatThrownBy(() ->
             PdClient.await(
                 client.bootstrap(Store.getDefaultInstance(), Region.getDefaultInstance())))
@@ -198,13 +198,13 @@ class GrpcPdClientTest {
 
   /** The fake behaves like PD 8.5, which lacks the RPCs of PD 9. */
   @Test
-  void anOlderPdIsAskedForSafePointsInItsOwnWay() {
+  void safePointReadsFallBackToOlderRpcs() {
     assertThat(PdClient.await(client.getGcSafePoint())).isEqualTo(40);
     assertThat(PdClient.await(client.keyspaceGcSafePoints())).isEqualTo(Map.of(5, 41L));
   }
 
   @Test
-  void nobodyAnsweringIsAnError() {
+  void connectFailsWhenNoMemberResponds() {
     pd.close();
     assertThatThrownBy(() ->
             GrpcPdClient.connect(
@@ -214,7 +214,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void heartbeatsGoOutAndOrdersComeIn() throws Exception {
+  void heartbeatStreamSendsAndReceives() throws Exception {
     LinkedBlockingQueue<RegionHeartbeatResponse> orders = new LinkedBlockingQueue<>();
     CountDownLatch connected = new CountDownLatch(1);
     try (RegionHeartbeats heartbeats =
@@ -243,7 +243,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void closingEndsWhatWaits() {
+  void closeFailsPendingRequests() {
     pd.forgetLeader(true);
     pd.lead(1);
     CompletableFuture<Long> pending = client.tso();

@@ -91,7 +91,7 @@ class PdDiscoveryTest {
   }
 
   @Test
-  void namesALeaderThatIsOutOfReachUntilItAnswers() {
+  void reportsAnUnreachableLeaderUntilItResponds() {
     members.forEach(member -> member.leader = c);
     dns.put("c", "127.0.0.4");
     try (GrpcPdClient client = connect(a)) {
@@ -107,7 +107,7 @@ class PdDiscoveryTest {
   }
 
   @Test
-  void deadLeaderIsNotBlamedOnceTheMembersHaveGivenItUp() throws Exception {
+  void deadLeaderIsNotReportedOnceMembersStopNamingIt() throws Exception {
     members.forEach(member -> member.leader = c);
     LeaderTracker leaders = new LeaderTracker(channels, List.of(a.url));
     leaders.discover().join();

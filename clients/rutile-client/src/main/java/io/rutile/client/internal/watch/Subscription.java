@@ -16,9 +16,9 @@ import java.util.function.Supplier;
  */
 final class Subscription implements Feeds.Listener {
   /** Stores send a resolved ts every second, so this many ticks of silence are suspicious. */
-  private static final int FIRST_PATIENCE_TICKS = 2;
+  private static final int STALL_TICKS = 2;
 
-  private static final int LAST_PATIENCE_TICKS = 4;
+  private static final int UNBLOCK_INTERVAL_TICKS_MAX = 4;
 
   /** What a subscription reports to. */
   interface Owner {
@@ -49,7 +49,7 @@ final class Subscription implements Feeds.Listener {
   private long hurriedTs;
 
   private int silentTicks;
-  private int unblockAtTick = FIRST_PATIENCE_TICKS;
+  private int unblockAtTick = STALL_TICKS;
   private CompletableFuture<?> unblocking = CompletableFuture.completedFuture(null);
 
   Subscription(
@@ -127,7 +127,7 @@ final class Subscription implements Feeds.Listener {
     if (timestamp > receivedTs) {
       receivedTs = timestamp;
       silentTicks = 0;
-      unblockAtTick = FIRST_PATIENCE_TICKS;
+      unblockAtTick = STALL_TICKS;
       passOn();
     }
   }
@@ -153,7 +153,7 @@ final class Subscription implements Feeds.Listener {
 
   /** Counts a second, and returns whether the resolved ts has stalled. */
   boolean tick() {
-    return ++silentTicks >= FIRST_PATIENCE_TICKS;
+    return ++silentTicks >= STALL_TICKS;
   }
 
   boolean hasMoved() {
@@ -166,7 +166,7 @@ final class Subscription implements Feeds.Listener {
   }
 
   void unblock() {
-    unblockAtTick = silentTicks + Math.min(silentTicks, LAST_PATIENCE_TICKS);
+    unblockAtTick = silentTicks + Math.min(silentTicks, UNBLOCK_INTERVAL_TICKS_MAX);
     unblocking = feed.unblock();
   }
 

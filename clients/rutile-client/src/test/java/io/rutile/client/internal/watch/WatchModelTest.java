@@ -63,7 +63,7 @@ class WatchModelTest {
 
   @Test
   @Tag("night")
-  void theSameHoldsForManyMoreSeeds() {
+  void everyWatchDeliversTheHistoryForManyMoreSeeds() {
     forSeeds(30 * SEEDS, this::runWithFaults);
   }
 
