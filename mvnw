@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs Maven with the version this project needs, on a JDK that can build it.
-# The distribution named in .mvn/wrapper/maven-wrapper.properties is fetched once and kept below ~/.m2/wrapper.
+# The distribution named in .mvn/wrapper/maven-wrapper.properties is fetched once and cached in ~/.m2/wrapper.
 # MVNW_REPOURL names another Maven repository to fetch it from.
 # A build prints only progress, problems and totals; MVNW_VERBOSE=true shows Maven's own output instead.
 set -eu
@@ -36,7 +36,7 @@ if [ ! -x "$home/bin/mvn" ]; then
   rm -rf "$work"
   trap - EXIT
 fi
-# Where there is no project to build, build this one.
+# If the working directory has no POM, build this project.
 case " $* " in
   *" -f"* | *" --file"*) ;;
   *) [ -f pom.xml ] || cd "$root" ;;

@@ -107,7 +107,7 @@
     <locals3.version>2.4</locals3.version>
     <logback.version>1.6.6</logback.version>
     <mariadb.version>3.5.6</mariadb.version>
-    <!-- The one that grpc.version was built with. -->
+    <!-- The version that grpc.version was built with. -->
     <netty.version>4.2.17.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
@@ -132,16 +132,16 @@
     <!-- The lint profile turns the format check on. -->
     <spotless.check.skip>true</spotless.check.skip>
 
-    <!-- When the libraries for applications are shaded, bundled and documented. No other build pays for that. -->
+    <!-- The phase that shades, bundles and documents the libraries for applications. Shorter builds skip that work. -->
     <libraries.phase>install</libraries.phase>
 
     <!-- What a test class prints goes to target/surefire-reports, and is shown if it fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
 
-    <!-- One test class can be named for a build of several modules. -->
+    <!-- Lets -Dtest name one class in a multi-module build. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
-    <!-- Fast tests end before the code of Java's second compiler is worth its making. -->
+    <!-- Fast tests finish before C2 compilation would pay off. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
 
     <!-- Tests with these tags run only in the profile of the same name. -->

@@ -41,7 +41,7 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- The public API. Of Rutile's other classes and the protos, shading keeps only what it uses. -->
+      <!-- The public API. Shading keeps only the other Rutile classes and protos that it uses. -->
       <resource>
         <directory>../rutile-client/target/classes</directory>
         <includes>

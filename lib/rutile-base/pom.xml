@@ -17,7 +17,7 @@
       <artifactId>rutile-common</artifactId>
     </dependency>
     <dependency>
-      <!-- For package io.rutile.base.log alone; an application that embeds Rutile brings its own. -->
+      <!-- Only for io.rutile.base.log; an application that embeds Rutile brings its own logging backend. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
@@ -47,7 +47,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Manual clocks, seeds and mutants serve the tests of the other modules. -->
+        <!-- Shares the manual clocks, seeds and mutants with other modules' tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -44,7 +44,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The in-memory engine and log serve the tests of other modules. -->
+        <!-- Shares the in-memory engine and log with other modules' tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -48,7 +48,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The in-memory store serves the tests of other modules. -->
+        <!-- Shares the in-memory store with other modules' tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -104,7 +104,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The simulated group serves the tests of rutile-verify. -->
+        <!-- Shares the simulated PD group with the tests of rutile-verify. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -94,7 +94,7 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
       <exclusions>
-        <!-- The JDK's own connections do. -->
+        <!-- The JDK's HTTP connections are enough. -->
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache-client</artifactId>

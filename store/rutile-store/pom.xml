@@ -77,7 +77,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The simulated cluster serves the tests of other modules. -->
+        <!-- Shares the simulated cluster with other modules' tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

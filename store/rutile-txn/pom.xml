@@ -54,7 +54,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Packages testing and golden serve the tests of the modules above. -->
+        <!-- Shares the testing and golden packages with other modules' tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

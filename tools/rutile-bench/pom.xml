@@ -108,7 +108,7 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- Without it JMH finds no benchmarks: in quick builds, too. -->
+              <!-- JMH finds no benchmarks without annotation processing, so quick builds need it too. -->
               <proc>full</proc>
               <annotationProcessorPaths combine.children="append">
                 <path>
@@ -126,7 +126,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes>
-            <!-- What JMH makes of benchmarks ends in "Test" too. -->
+            <!-- The names of JMH's generated classes also end in "Test". -->
             <exclude>**/jmh_generated/**</exclude>
           </excludes>
         </configuration>

@@ -40,7 +40,7 @@
       <groupId>io.rutile</groupId>
       <artifactId>rutile-bench</artifactId>
       <exclusions>
-        <!-- An older JLine in pieces; the whole one below has the same classes. -->
+        <!-- Modules of an older JLine; the full jar below has the same classes. -->
         <exclusion>
           <groupId>org.jline</groupId>
           <artifactId>jline-native</artifactId>
@@ -67,7 +67,7 @@
       <groupId>net.thisptr</groupId>
       <artifactId>jackson-jq</artifactId>
       <exclusions>
-        <!-- An older one than databind needs, which brings its own. -->
+        <!-- Older than the version that databind needs and brings in. -->
         <exclusion>
           <groupId>com.fasterxml.jackson.core</groupId>
           <artifactId>jackson-annotations</artifactId>
@@ -205,7 +205,7 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
-          <!-- Java keeps no classes of its first formats in start-up caches. -->
+          <!-- The JVM leaves old class file versions out of its startup caches. -->
           <execution>
             <id>upgrade-classes</id>
             <goals>

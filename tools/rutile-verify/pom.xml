@@ -12,7 +12,7 @@
   <name>Rutile: simulators, checkers, fault tests (unpublished)</name>
 
   <properties>
-    <!-- By package: the longest classes do not come last, where one process would wait for the other. -->
+    <!-- This order keeps the slowest classes from running last, which would leave other forks idle. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <test.forks>${test.serverForks}</test.forks>
   </properties>
