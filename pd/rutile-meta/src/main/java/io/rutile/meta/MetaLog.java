@@ -35,6 +35,7 @@ final class MetaLog implements RaftStorage {
   private HardState hardState;
   private ConfState confState;
 
+  /** The index of the entry before the first retained one. */
   private long truncatedIndex;
 
   private long truncatedTerm;

@@ -14,7 +14,7 @@ public final class ConfigRecords {
   }
 
   /**
-   * A copy with some settings overridden. Bounds are not checked: they apply only to operators.
+   * A copy with some settings overridden. Bounds are not checked: they apply only to user input.
    *
    * @param changes by full key; a string is parsed, and any other value must be of the component's
    *     type

@@ -6,7 +6,7 @@ import org.slf4j.MarkerFactory;
 
 /**
  * Handles an unrecoverable failure, such as the death of an owner thread, or a failed log write
- * that leaves the disk's contents unknown. Continuing could acknowledge writes that are lost.
+ * that leaves the disk's contents unknown. Continuing could acknowledge writes that may be lost.
  */
 @FunctionalInterface
 public interface Fatal {

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A pool of gRPC channels by address ({@code host:port}), created on first use and kept until
- * {@link #close()}. gRPC connects and reconnects as needed. Call callbacks run on the channel's
- * event loop, so they must not block. Thread-safe.
+ * {@link #close()}. gRPC connects and reconnects as needed. The callbacks of calls run on the
+ * channel's event loop, so they must not block. Thread-safe.
  */
 public final class ChannelPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelPool.class);

@@ -218,7 +218,8 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /**
-   * Applies the options that only the C API can set. It has no CF options, so it needs a carrier.
+   * Applies the options that only the C API can set. That API has no type for CF options, so they
+   * are set on a temporary {@code Options}.
    */
   private ColumnFamilyOptions emptyFamily(boolean versioned, @Nullable CompactionFilter filter) {
     try (ColumnFamilyOptions plain =

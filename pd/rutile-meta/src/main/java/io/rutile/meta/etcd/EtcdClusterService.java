@@ -22,8 +22,9 @@ import io.rutile.rpc.channel.HostPort;
 import java.util.List;
 
 /**
- * {@code etcdserverpb.Cluster}, for PD's members. A new member always starts as a learner, so
- * adding one succeeds at once. The leader promotes it when it has caught up.
+ * {@code etcdserverpb.Cluster}, for PD's members. A new member always starts as a learner, and the
+ * leader promotes it once it has caught up, so a promotion request only checks that this has
+ * happened.
  */
 public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
   /** The limit on one member's URLs in total, since member records are outside the space quota. */

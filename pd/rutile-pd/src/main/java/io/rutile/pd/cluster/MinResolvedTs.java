@@ -9,9 +9,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The cluster's minimum resolved ts, which never decreases. Each store reports its own, and only
- * stores with region leaders count: a store without any has nothing to report, so its last value
- * would hold the minimum back. Thread-safe.
+ * The cluster's minimum resolved ts, below which all locks are resolved. It never decreases. Each
+ * store reports its own, and only stores with region leaders count: a store without any has nothing
+ * to report, so its last value would hold the minimum back. Thread-safe.
  */
 public final class MinResolvedTs {
   /** The maximum unsigned value, reported for a store that does not affect the minimum. */

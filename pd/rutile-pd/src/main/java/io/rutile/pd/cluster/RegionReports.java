@@ -15,8 +15,8 @@ final class RegionReports {
   private static final long MIB = 1 << 20;
 
   /**
-   * Longer than any heartbeat interval. A longer one is measured from the store's start or from
-   * 1970.
+   * Exceeds any real heartbeat interval. A store that reports a longer one has measured it from its
+   * own start or from 1970.
    */
   private static final long MAX_INTERVAL_SECONDS = 600;
 

@@ -196,7 +196,10 @@ public final class ClusterRoutes {
     return HttpResponse.json("Delete service GC safepoint successfully.");
   }
 
-  /** With force, which BR sets, a timestamp below the current TSO is not an error. */
+  /**
+   * With force, which BR sets, the gap is unlimited, and a timestamp at or below the current TSO is
+   * not an error.
+   */
   private static HttpResponse resetTs(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     long ts = Body.number(body, "tso");

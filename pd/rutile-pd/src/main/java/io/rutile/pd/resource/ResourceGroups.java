@@ -93,7 +93,7 @@ public final class ResourceGroups {
     return group.build();
   }
 
-  /** Lists all groups. Elements are parsed on access. */
+  /** Lists the keyspace's groups. Elements are parsed on access. */
   public List<ResourceGroup> list(long keyspaceId, boolean withStatistics) {
     return Lists.transform(
         encoded(keyspaceId, withStatistics), group -> parse(group.toByteArray()));

@@ -28,8 +28,8 @@ import org.rocksdb.SstFileReaderIterator;
  * with four zero bytes, as no entry does.
  *
  * <p>The scan falls back on an entry that is neither a put nor a deletion, or is newer than the
- * snapshot. It also does on a deletion at the start of a block: the file's iterator skips that
- * without reporting its key, so what it hides in another file would reappear.
+ * snapshot. It also falls back on a deletion at the start of a block: the file's iterator skips
+ * that without reporting its key, so what it hides in another file would reappear.
  */
 final class SstBlockIterator extends SortedRun {
   private static final int DELETION = 0;

@@ -102,8 +102,8 @@ public final class HotBuckets {
   }
 
   /**
-   * Removes the range's buckets. Another region that had any there has yet to report its new
-   * bounds.
+   * Removes the range's buckets. A region that had buckets there loses its last report, whose
+   * bounds are now stale.
    */
   private void clear(byte[] start, byte[] end) {
     for (HotBucket old : overlapping(start, end)) {

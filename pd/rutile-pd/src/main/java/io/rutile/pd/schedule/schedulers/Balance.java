@@ -12,9 +12,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Decides whether a balancing move is worthwhile. It is only if the source would still have the
- * higher score after allowing for running operators and a tolerance, so a move is never followed by
- * its reversal. Stateless.
+ * Decides whether a balancing move is worthwhile. The source must still have the higher score after
+ * allowing for running operators and a tolerance, so that a move is never followed by its reversal.
+ * Stateless.
  */
 final class Balance {
   /** The tolerated difference in leader count, on each side. */

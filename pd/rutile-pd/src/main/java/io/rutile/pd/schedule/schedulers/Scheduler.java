@@ -45,17 +45,21 @@ public interface Scheduler {
     return null;
   }
 
-  /** Whether this scheduler forbids transferring leaders to the store. */
+  /** Whether this scheduler forbids transferring leaders to the store, even while it is paused. */
   default boolean rejectsLeaders(StoreInfo store) {
     return false;
   }
 
-  /** Whether this scheduler forbids transferring leaders from the store. */
+  /**
+   * Whether this scheduler forbids transferring leaders from the store, even while it is paused.
+   */
   default boolean pinsLeaders(StoreInfo store) {
     return false;
   }
 
-  /** Whether this scheduler forbids balancing from moving hot regions. */
+  /**
+   * Whether this scheduler keeps the balancers from moving hot regions, even while it is paused.
+   */
   default boolean pinsHotRegions() {
     return false;
   }
