@@ -1,62 +1,56 @@
 ------------------------------ MODULE LeaderLease ------------------------------
 (*
-When a leader may act without asking anybody, and why timestamps only grow. The first part holds for
-regions and for the placement driver (both use LeaderLease in rutile-raft), the second is the
-placement driver's TimestampOracle.
+Leader leases and timestamp monotonicity. The lease applies to regions and to PD, which both use
+LeaderLease in rutile-raft. The timestamps model PD's TimestampOracle.
 
-The problem. A leader that was paused or cut off does not know that others have elected a new one. If
-it answered a read from what it has, or gave out a timestamp, that could be older than what the new
-leader has done already. To ask a majority each time would be right, and slow.
+The problem. A paused or partitioned leader does not know that a new one has been elected. A read or a
+timestamp that it serves locally could be older than what the new leader has already served. Checking
+with a quorum each time would be correct but slow.
 
-Leases. The leader asks its followers now and then. Who answers promises to grant no vote for a while
-(ban). When a majority has answered, nobody can be elected within that time, and the leader may act
-alone for a little less (lease). Both run on the clocks of their own machines, whose rates differ. So
-Ban is the shortest time that a promise may last in truth, and Lease the longest that a leader may
-believe in it: all is well as long as Lease <= Ban. The lease counts from the moment of the question,
-not of the answer. A pause is nothing but time that passes between two steps.
+Leases. The leader sends periodic heartbeats. A follower that acknowledges one promises not to vote for
+a while (ban). Once a quorum has acknowledged, no leader can be elected during that time, and the leader
+may serve locally for slightly less (lease). Each timer runs on its own machine's clock, and clocks
+drift. So Ban is the shortest real duration of a promise, Lease is the longest real duration of a lease,
+and safety requires Lease <= Ban. The lease starts when the heartbeat is sent, not when it is
+acknowledged. A pause is modeled as time passing between two steps.
 
-Handing over. A leader may tell a follower to stand for election at once; voters then pay no heed to
-their promise. That order may arrive at any time, even when the leader has given the idea up. So the
-leader counts on no lease from then on, until every other member holds a newer entry of the log than
-the order names: after that nobody follows it.
+Leader transfer. A leader may order a follower to campaign immediately, and voters then ignore their
+ban. That order may arrive at any time, even after the transfer was aborted. So the leader stops using
+its lease until every other member has a log entry newer than the one that the order names, which makes
+the order obsolete.
 
 Store liveness. A ban lasts ten seconds, too long to wait for a dead leader. So stores support each
 other: a follower's store promises not to withdraw its support for a short time (Promise), and renews
-that on every heartbeat. Support has an epoch, and withdrawing ends the epoch for good. A covered
-leader stamps its messages with the epoch, counts only answers from stores that support it, and uses
-its lease only while all of their promises hold. In return, a follower may lift its ban as soon as the
-stamped epoch is withdrawn. An unstamped message, as TiKV sends them, imposes the full ban. The model
-gives this protocol to the members in Supported (at most one); the others lead without stamps.
+that on every heartbeat. Support has an epoch, and withdrawing ends the epoch permanently. A covered
+leader stamps its messages with the epoch, counts only acknowledgments from stores that support it, and
+uses its lease only while all of their promises hold. In return, a follower may lift its ban as soon as
+the stamped epoch is withdrawn. An unstamped message, such as TiKV sends, imposes the full ban. In the
+model, only the members in Supported (at most one) use this protocol; the others lead without stamps.
 
-Timestamps. A leader has a bound stored by a majority and gives out timestamps below it from memory. A
-new leader begins at the stored bound, hence above all that was ever given. A request reserves its
-timestamp first and looks at the lease afterwards (Reserve, Give): the other way round the process
-could be paused between the two, and give an old timestamp after a new leader gave greater ones.
+Timestamps. A leader persists an upper bound on a quorum, and allocates timestamps below it from memory.
+A new leader starts at the stored bound, and so above every timestamp issued before. A request reserves
+its timestamp first and checks the lease afterwards (Reserve, Give). In the opposite order, the process
+could pause in between and issue an old timestamp after a new leader has issued greater ones.
 
-How to read this. A specification says which states there are (VARIABLES), how all begins (Init), and
-which steps may happen (Next). A step is a formula: x is a variable before it and x' after it; /\ is
-"and", \/ is "or", [f EXCEPT ![k] = v] is the table f with another value for k. TLC, the model
-checker, tries every order of steps for a few participants, and looks in each state whether the
-promises at the end hold. A rule that is named by Holds can be left out through Without, to see what
-it is there for.
+Percolator.tla explains how to read a specification.
 *)
 EXTENDS Integers, FiniteSets, TLC
 
 CONSTANTS Members, Ban, Lease, TermMax, Window, TimestampMax, Supported, Promise, EpochMax, Without
 
 VARIABLES
-  term,     \* the newest term in which somebody was elected
-  leads,    \* member -> the term in which it believes to lead, 0 for none
-  follows,  \* member -> the newest term that it has heard of
-  ban,      \* member -> how long it will grant no vote
-  lease,    \* member -> how long it may act without asking
-  orders,   \* members whom a leader once told to stand for election at once
-  revoked,  \* leaders that count on no lease, since such an order may be under way
-  stored,   \* the bound that a majority has stored: timestamps below it may be given out
-  bound,    \* member -> the bound as it knows it, 0 while it gives out nothing
+  term,     \* the latest term in which a leader was elected
+  leads,    \* member -> the term in which it believes it is the leader, or 0
+  follows,  \* member -> the latest term that it has seen
+  ban,      \* member -> the time left in which it grants no vote
+  lease,    \* member -> the time left of its lease
+  orders,   \* members that a leader has ordered to campaign immediately
+  revoked,  \* leaders that do not use their lease, since such an order may be in flight
+  stored,   \* the bound persisted on a quorum; timestamps below it may be issued
+  bound,    \* member -> its copy of the bound, or 0 while it issues nothing
   last,     \* member -> the last timestamp that it reserved
-  asked,    \* member -> a reserved timestamp, not given out yet; 0 for none
-  given,    \* the greatest timestamp that anybody was given
+  asked,    \* member -> a timestamp that is reserved but not yet issued, or 0
+  given,    \* the greatest timestamp issued
   grant,    \* member -> its support: the epoch, whether it is live, the time left of the promise,
             \*           and the last epoch before the member's restart
   held,     \* member -> the same as the supported leader knows it: epoch, counted, time left,
@@ -116,7 +110,8 @@ Stand(m, voters) ==
      \/ \A x \in voters : ban[x] = 0 \/ ~Holds("followers keep from voting")
   /\ Elect(m, voters, term + 1)
 
-(* A round that began some time ago was answered: all that rests on it counts from its beginning. *)
+(* A quorum has acknowledged an earlier heartbeat. The lease and the bans count from when it was sent.
+   *)
 Confirm(m, voters, ago) ==
   /\ leads[m] # 0 /\ m \in voters /\ Majority(voters)
   /\ \A x \in voters : follows[x] <= leads[m]
@@ -129,14 +124,14 @@ Confirm(m, voters, ago) ==
   /\ ban' = [x \in Members |-> IF x \in voters THEN Max(ban[x], Ban - ago) ELSE ban[x]]
   /\ UNCHANGED <<term, leads, follows, orders, revoked, grant, held, covered, times>>
 
-(* Handing over: the order to stand overrides the ban, and may arrive at any time. *)
+(* Leader transfer: the order to campaign overrides the ban, and may arrive at any time. *)
 HandOver(m, other) ==
   /\ leads[m] = term /\ m # other
   /\ orders' = orders \cup {other}
   /\ revoked' = IF Holds("handing over ends the lease") THEN revoked \cup {m} ELSE revoked
   /\ UNCHANGED <<term, leads, follows, ban, lease, support, times>>
 
-(* Once every other member holds a newer entry none will follow the order any more. *)
+(* Once every other member has a newer entry, none will obey the order. *)
 TakeBack(m) ==
   /\ leads[m] = term /\ m \in revoked
   /\ revoked' = revoked \ {m}
@@ -167,7 +162,7 @@ Learn(m, x) ==
   /\ Void(m, held[x].epoch # grant[x].epoch /\ Upholds("a new epoch voids the lease"))
   /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
 
-(* The leader's store hears nothing from x, or its own disk hangs. *)
+(* The leader's store gets no response from x, or its own disk hangs. *)
 Release(m, x) ==
   /\ held[x].counted
   /\ held' = [held EXCEPT ![x].counted = FALSE, ![x].left = 0, ![x].released = TRUE]
@@ -215,7 +210,7 @@ Liveness(m) ==
 -------------------------------------------------------------------------------
 (* Timestamps *)
 
-(* Only a leader of the newest term finds a majority that stores what it writes. *)
+(* Only the leader of the latest term can persist a bound on a quorum. *)
 Store(m, from, to) ==
   /\ leads[m] # 0 /\ leads[m] = term
   /\ to > stored /\ from >= last[m]
@@ -255,9 +250,9 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -------------------------------------------------------------------------------
-(* Promises *)
+(* Properties *)
 
-(* Whoever holds a lease leads the newest term: nobody else can have written since. *)
+(* A leaseholder leads the latest term, so no other leader can have written since. *)
 LeaseMeansNewest == \A m \in Members : Leased(m) => leads[m] = term
 
 GivenGrows == [][given' >= given]_given

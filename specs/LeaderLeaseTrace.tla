@@ -1,7 +1,7 @@
 ---------------------------- MODULE LeaderLeaseTrace ----------------------------
-(* Holds timestamps that simulated placement drivers gave out against LeaderLease. A trace tells who
-   had a new bound stored, and who gave which timestamps. Time and heartbeats do not show: a leader
-   may have a lease whenever no newer term has begun. *)
+(* Checks the timestamps issued by simulated PD members against LeaderLease. A trace records which
+   member persisted each bound and issued each timestamp. It omits time and heartbeats, so a leader may
+   hold a lease whenever no newer term has begun. *)
 EXTENDS LeaderLease, Sequences, Steps
 
 VARIABLES run, step

@@ -103,7 +103,7 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -------------------------------------------------------------------------------
-(* Promises *)
+(* Properties *)
 
 NoLostUpdate == \A t \in Txns : txns[t].phase = "prewritten" => txns[t].read = version
 

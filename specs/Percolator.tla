@@ -1,58 +1,57 @@
 ------------------------------ MODULE Percolator ------------------------------
 (*
-How transactions commit: docs/internals/transactions.md as a program that can be checked.
+The commit protocol of docs/internals/transactions.md, as a checkable model.
 
-The problem. A transaction changes several keys, which lie in regions of different stores. Its client
-may die between any two steps. Messages get lost, come late, or come twice. Others read and write the
-same keys meanwhile. Still all must agree on one fate for all of its keys, and a reader at a
-timestamp must see the same for ever.
+The problem. A transaction writes several keys, in regions on different stores. Its client may crash
+between any two steps. Messages may be lost, delayed or duplicated, and other transactions read and
+write the same keys concurrently. Still, all of its keys must have the same outcome, and a read at a
+timestamp must be repeatable forever.
 
-Who acts. A client begins with a timestamp from the oracle (start_ts) and lays a lock on each key
-(Prewrite). One key is its primary. Then there are three ways to commit:
-  - two phases: with all locks laid the client draws a commit timestamp. The moment in which the
-    primary's lock becomes a commit record decides; the other keys follow in any order.
-  - async: each lock names a timestamp below which the transaction will not commit. Once all locks
-    are laid it is committed, at the largest of them, and nobody needs to say so.
-  - one phase: all keys are in one region, which writes the commit records at once.
-A reader at ts first raises max_ts of the leader to ts, then looks for locks in the leader's memory,
-then reads. A timestamp that the store computes for a commit lies above max_ts, and the lock stands in
-memory from the moment in which max_ts was read. So whichever comes first, the reader meets the lock,
-or the commit lies above the read.
-Whoever meets a lock that is in the way may find out what became of its transaction, and end it there:
-by the primary in two phases, by all keys in an async commit. What was rolled back leaves a record on
-the key that decided, so that a lock which comes late is refused.
+The protocol. A client gets a start_ts from the TSO and locks each key (Prewrite). One key is the
+primary. There are then three ways to commit:
+  - 2PC: once all keys are locked, the client gets a commit_ts. The commit point is when the primary's
+    lock becomes a commit record; the secondaries follow in any order.
+  - Async commit: each lock has a min_commit_ts. Once all keys are locked, the transaction is implicitly
+    committed at the largest of them.
+  - 1PC: all keys are in one region, which writes the commit records directly.
+A read at ts first raises the leader's max_ts to ts, then checks the leader's memory locks, and then
+reads. A commit_ts that a store computes is above max_ts, and the memory lock is held from the time that
+max_ts was read. So in either order, the reader sees the lock or the commit is above the read.
 
-Messages are no variables here. What a client once asked for may be done at any later time, again, or
-never; so the steps only require that the client got so far. Clients die by doing nothing more.
+A request that is blocked by a lock may check the status of the lock's transaction and resolve it:
+through the primary in 2PC, or through all keys in an async commit. A rollback leaves a record on the
+deciding key, so that a late prewrite is rejected.
 
-What the code must keep and a reader may overlook: a client that gives an async commit up must know a
-key that will never be locked (Quit). "Somebody else's lock is in the way" is not enough: the same
-prewrite may still be under way, lay the last lock, and so commit what the client is rolling back.
+Messages are not variables here. A request may take effect at any later time, repeatedly, or never, so a
+step requires only that the client has got far enough to send it. A crashed client takes no more steps.
 
-Left out: values, shared locks, and how records are stored. PercolatorOutcome.tla adds garbage
+One rule for the code is easy to miss: a client may abort an async commit only if it knows of a key that
+will never be locked (Quit). Being blocked by another transaction's lock is not enough. The same
+prewrite may still be in flight, write the last lock, and so commit what the client is rolling back.
+
+Not modeled: values, shared locks, and the storage format. PercolatorOutcome.tla adds garbage
 collection, and a client that asks afterwards whether its transaction committed.
 
-How to read this. A specification says which states there are (VARIABLES), how all begins (Init), and
-which steps may happen (Next). A step is a formula: x is a variable before it and x' after it; /\ is
-"and", \/ is "or", [f EXCEPT ![k] = v] is the table f with another value for k. TLC, the model
-checker, tries every order of steps for a few participants, and looks in each state whether the
-promises at the end hold. A rule that is named by Holds can be left out through Without, to see what
-it is there for.
+How to read a specification. It defines the state (VARIABLES), the initial state (Init) and the possible
+steps (Next). A step is a formula in which x is a variable's old value and x' its new one; /\ is "and",
+\/ is "or", and [f EXCEPT ![k] = v] is the map f with k set to v. TLC, the model checker, explores every
+interleaving of steps for a few participants, and checks the properties at the end of the file. A rule
+that is guarded by Holds can be disabled through Without, to show why it is needed.
 *)
 EXTENDS Integers, FiniteSets
 
 CONSTANTS Keys, Plans, TxnsMax, ClockMax, Leaders, Reads, Without
 
 VARIABLES
-  clock,      \* the oracle's newest timestamp
-  txns,       \* start_ts -> what its client planned and got so far
+  clock,      \* the TSO's latest timestamp
+  txns,       \* start_ts -> its client's plan and progress
   lock,       \* key -> the lock that is applied there
-  memory,     \* key -> the lock that its leader shows readers until it is applied
+  memory,     \* key -> the leader's memory lock, which readers see until it is applied
   commits,    \* key -> commit records
   rollbacks,  \* protected rollback records: pairs of key and start_ts
   maxTs,      \* key -> largest timestamp that was read at its leader
-  synced,     \* keys whose leader has asked the oracle since it leads
-  reader,     \* one read that is under way
+  synced,     \* keys whose leader has synced max_ts with the TSO since its election
+  reader,     \* one read in flight
   seen        \* key -> largest timestamp at which a read was answered
 
 vars == <<clock, txns, lock, memory, commits, rollbacks, maxTs, synced, reader, seen>>
@@ -75,7 +74,7 @@ Init ==
   /\ seen = [k \in Keys |-> 0]
 
 -------------------------------------------------------------------------------
-(* What became of a transaction *)
+(* The outcome of a transaction *)
 
 Prewritten(s, k) == lock[k].txn = s /\ lock[k].kind # "pessimistic"
 
@@ -188,7 +187,7 @@ Lose(k) ==
   /\ UNCHANGED <<clock, txns, memory, commits, rollbacks, maxTs, synced, reader, seen>>
 
 -------------------------------------------------------------------------------
-(* Second phase, by the client or by whoever met a lock *)
+(* Second phase, by the client or by a lock resolver *)
 
 Commit(s, k, ts) ==
   LET t == txns[s] IN
@@ -256,7 +255,7 @@ EndRead ==
   /\ UNCHANGED <<clock, txns, lock, memory, commits, rollbacks, maxTs, synced>>
 
 -------------------------------------------------------------------------------
-(* Leaders of regions *)
+(* Region leaders *)
 
 ChangeLeader(K) ==
   /\ maxTs' = [k \in Keys |-> IF k \in K THEN 0 ELSE maxTs[k]]
@@ -307,7 +306,7 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -------------------------------------------------------------------------------
-(* Promises *)
+(* Properties *)
 
 Versions(k) ==
   {[ts |-> c.ts, txn |-> c.txn] : c \in commits[k]} \cup
@@ -334,7 +333,7 @@ ReadsStay ==
 CommitsStay ==
   [][\A s \in DOMAIN txns : CommitTs(s) # 0 => CommitTs(s)' = CommitTs(s)]_vars
 -------------------------------------------------------------------------------
-(* What the models in the .cfg files have their transactions do *)
+(* The workloads of the models in the .cfg files *)
 
 Plan(keys, primary, kinds) == [keys |-> keys, primary |-> primary, kinds |-> kinds]
 

@@ -8,7 +8,7 @@ PlanOf(e) ==
    primary |-> CHOOSE k \in Keys :
      IF e.primary # {} THEN k \in e.primary ELSE e.keys = {} \/ k \in e.keys]
 
-(* What a read finds step a timestamp: the newest version that is no mere lock. *)
+(* The versions that a read at a timestamp can see, excluding lock-only records. *)
 Values(k, ts, puts) == {v \in Versions(k) : v.ts <= ts /\ <<v.txn, k>> \in puts}
 
 Puts(steps) ==

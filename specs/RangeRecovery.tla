@@ -1,9 +1,9 @@
 ----------------------------- MODULE RangeRecovery -----------------------------
 (*
 Unsafe recovery by key range. One region of two keys splits, and replicas move while stores lag. Stores
-are then lost for good. A peer that is removed, or narrowed by a snapshot, leaves its rows behind as a
-remnant, which its store deletes once PD has seen the key alive elsewhere. Recovery stops every peer of a
-key, which leaves remnants too, and founds a new region on the best one.
+are then permanently lost. A peer that is removed, or narrowed by a snapshot, leaves its rows behind as
+a remnant, which its store deletes once PD has seen the key alive elsewhere. Recovery stops every peer
+of a key, which leaves remnants too, and creates a new region from the best one.
 
 Raft is abstracted: a write or conf change needs a majority that is up to date, and `seq` stands for a
 log position. A store's rows are a set, so that rows left under a snapshot show. Recovery may pick any key
@@ -24,7 +24,7 @@ VARIABLES
   copy,     \* store, key -> what the store's records say
   rows,     \* store, key -> the values on its disk
   released, \* the stores that may delete their remnant
-  lost,     \* the stores that are gone for good
+  lost,     \* the stores that are permanently lost
   late,     \* the stores whose uninitialized peer of key 1 has a snapshot in flight
   owed,     \* the newest value that a survivor's peer had at the loss; -1 for none
   steps

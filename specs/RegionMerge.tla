@@ -1,40 +1,35 @@
 ----------------------------- MODULE RegionMerge -----------------------------
 (*
-How two neighbouring regions become one. The code is MergeSource in rutile-store.
+How two adjacent regions merge. The code is MergeSource in rutile-store.
 
-The problem. Each region is a group of its own: its peers agree on a log of entries, and each peer
-applies them when it gets to it. A merge needs two logs to agree on one moment. Before it the source
-serves its keys, after it the target does; never both, never neither for good, and no acknowledged
-write may be missing, although stores crash, lag behind, and change while it goes on.
+The problem. Each region is a separate Raft group, whose peers apply its log at their own pace. A merge
+needs two logs to agree on one cutover point: the source serves its keys before it, and the target
+afterwards. They must never both serve them, one must eventually serve them, and no acknowledged write
+may be lost, even if stores crash, lag or are replaced during the merge.
 
-How it goes.
-  1. The source's group commits "prepare". It names the target and the target's epoch, a number that
-     every split, merge and change of members raises. A peer that applies it stands still: it takes no
-     writes and serves no reads.
-  2. Where a peer of the source stands still, it shows the end of its log to the target's peer on the
-     same store. The one that leads the target has its own group commit "merge" with that.
-  3. A store that applies "merge" first completes the log of its own peer of the source, from the
-     command if need be: the others may be gone already, and nobody else would give it the rest. Then
-     the target has the range, and the source's peer is taken in.
-  4. If the target has left the named epoch first, the merge can never succeed. A peer of the source
-     that sees so says it; when a majority does, the source's group commits "rollback" and lives on.
-     One peer is not enough: the target may have merged, and then have left just that store.
+The protocol.
+  1. The source commits "prepare", which names the target and the target's epoch. Every split, merge and
+     conf change increments the epoch. A peer that applies "prepare" is frozen: it accepts no writes and
+     serves no reads.
+  2. A frozen source peer passes the tail of its log to the target's peer on the same store. The
+     target's leader commits "merge" with those entries.
+  3. A store that applies "merge" first catches up its source peer, from the entries in the command if
+     necessary, since the other source peers may already be gone. The target then owns the range and
+     absorbs the source peer.
+  4. If the target leaves the named epoch first, the merge can never succeed. Each source peer that sees
+     this asks for a rollback. Once a majority has, the source commits "rollback" and resumes. One peer
+     is not enough: the target may have merged, and then been removed from just that store.
   5. A majority alone is not enough either. A snapshot can take the target past the merge and a later
      split, which leaves the source's peer in place. So one peer must know that its target skipped
      nothing, or else all must agree: the first store to apply "merge" never does.
 
-Nobody absorbs a peer of the source if the target has left its store or skipped the merge there. It
-goes by itself when it hears that the merge took place.
+A source peer is not absorbed if the target has left its store or skipped the merge there. It destroys
+itself when it learns that the merge happened.
 
-Time, votes and leases are not here (LeaderLease has them): whoever holds the whole log of a group may
+Time, elections and leases are modeled in LeaderLease, not here: any peer with a group's whole log may
 lead it. All peers are voters, and NeverStuck assumes that every store eventually runs.
 
-How to read this. A specification says which states there are (VARIABLES), how all begins (Init), and
-which steps may happen (Next). A step is a formula: x is a variable before it and x' after it; /\ is
-"and", \/ is "or", [f EXCEPT ![k] = v] is the table f with another value for k. TLC, the model
-checker, tries every order of steps for a few participants, and looks in each state whether the
-promises at the end hold. A rule that is named by Holds can be left out through Without, to see what
-it is there for.
+Percolator.tla explains how to read a specification.
 *)
 EXTENDS Integers, Sequences, FiniteSets
 
@@ -43,7 +38,7 @@ CONSTANTS Stores, SourceMax, TargetMax, Without
 VARIABLES
   source,  \* what the source's group has committed: "write", "prepare", "rollback"
   target,  \* what the target's group has committed since the epoch that PrepareMerge names:
-           \* "merge", and "change" for a split or a change of members
+           \* "merge", and "change" for a split or a conf change
   at,      \* store -> how much of the source's log its peer has applied
   to,      \* store -> how much of the target's log its peer has applied
   peer,    \* store -> what became of the source's peer: "here", "taken", "left"
@@ -70,7 +65,7 @@ Init ==
 Prepared == Len(source) > 0 /\ source[Len(source)] = "prepare"
 Merged == Has(target, "merge")
 
-(* A peer that has applied PrepareMerge and nothing after it stands still. *)
+(* A peer that has applied PrepareMerge and nothing after it is frozen. *)
 StandsStill(s) == peer[s] = "here" /\ at[s] > 0 /\ source[at[s]] = "prepare"
 
 Write ==
@@ -85,14 +80,15 @@ Prepare ==
   /\ source' = Append(source, "prepare")
   /\ UNCHANGED <<target, at, to, peer, gone, unsure>>
 
-(* Entries come by Raft as long as a majority of peers lives, or else with the merge itself. *)
+(* Entries arrive through Raft while a majority of peers exists, and otherwise with the merge command.
+   *)
 ApplySource(s) ==
   /\ peer[s] = "here" /\ at[s] < Len(source)
   /\ (Majority(Here) \/ (Merged /\ s \notin gone /\ Holds("a merge brings the end of the log"))) = TRUE
   /\ at' = [at EXCEPT ![s] = @ + 1]
   /\ UNCHANGED <<source, target, to, peer, gone, unsure>>
 
-(* The peer sees that the target has left the epoch behind, and was not taken in. *)
+(* The peer sees that the target has left the epoch without absorbing it. *)
 GivesUp(s) == StandsStill(s) /\ (s \in gone \/ to[s] > 0)
 
 (* The target's peer left the named epoch by its log, if only by applying its own removal. *)
@@ -128,7 +124,7 @@ Change ==
   /\ target' = Append(target, "change")
   /\ UNCHANGED <<source, at, to, peer, gone, unsure>>
 
-(* The peer of the target applies its log up to n, or gets a snapshot that is as far. *)
+(* The target's peer applies its log up to n, or gets a snapshot at n. *)
 Reach(s, n, whole) ==
   /\ s \notin gone
   /\ to[s] < n /\ n <= Len(target)
@@ -160,7 +156,7 @@ Remove(s) ==
   /\ gone' = gone \cup {s}
   /\ UNCHANGED <<source, target, at, to, peer, unsure>>
 
-(* Nobody will come for a peer whose target was removed here or skipped the merge. *)
+(* A peer whose target was removed here, or skipped the merge, will never be absorbed. *)
 Leave(s) ==
   /\ peer[s] = "here" /\ Merged
   /\ s \in gone \/ to[s] > Place(target, "merge")
@@ -183,7 +179,7 @@ Fairness ==
 
 Spec == Init /\ [][Next]_vars /\ Fairness
 
-(* Promises *)
+(* Properties *)
 
 NoOverlap == Merged => Prepared
 

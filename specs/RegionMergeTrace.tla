@@ -1,6 +1,6 @@
 --------------------------- MODULE RegionMergeTrace ---------------------------
-(* Holds merges that simulated clusters went through against RegionMerge. A trace tells what each
-   store applied. What a group commits shows when the first store applies it. *)
+(* Checks the merges of simulated clusters against RegionMerge. A trace records what each store applied.
+   An entry counts as committed when the first store applies it. *)
 EXTENDS RegionMerge, Steps
 
 VARIABLES run, step

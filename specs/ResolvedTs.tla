@@ -1,47 +1,40 @@
 ------------------------------ MODULE ResolvedTs ------------------------------
 (*
-Up to which timestamp a replica has everything. The code is ResolvedTs in rutile-server and
-RegionResolver in rutile-txn.
+The resolved ts: the timestamp up to which a replica has every commit. The code is ResolvedTs in
+rutile-server and RegionResolver in rutile-txn.
 
-The problem. A follower can answer a read at ts without asking anybody, and a change feed can say
-"that was all up to ts", if no commit at or below ts can still arrive. But a commit's timestamp is
-older than the moment in which it is applied: the client drew it from the oracle, or a store computed
-it, and then the entry went its way through the log.
+The problem. A follower can serve a read at ts locally, and CDC can report ts as resolved, only if no
+commit at or below ts can still arrive. But a commit_ts is chosen before the commit is applied: the
+client gets it from the TSO, or a store computes it, and then the entry passes through the log.
 
-What a leader does, over and over, in this order:
-  1. it draws a timestamp from the oracle. Whoever draws a commit timestamp later gets a larger one.
-  2. it raises max_ts to that. Commits computed from max_ts from now on lie above.
-  3. it looks at the locks in memory: a commit that was computed before, and whose lock is not applied
-     yet, is there. The oldest one bounds the timestamp.
-  4. it asks a majority whether they still follow. Whoever leads next is elected after that, and draws
-     a new timestamp from the oracle before it computes any commit.
-  5. it looks at the open locks that are applied: a commit drawn before the first step has its lock
-     there, since the client asked for the timestamp only after it had heard of its locks. The oldest
-     one bounds the timestamp.
-Then it announces the timestamp with the place in the log up to which it has applied. A replica counts
-on it when it has come as far.
+In each round, the leader does the following, in order:
+  1. It gets a timestamp from the TSO. Any commit_ts that is allocated later is larger.
+  2. It raises max_ts to that timestamp. Any commit_ts that is computed from now on is larger.
+  3. It checks the memory locks, which cover commits that were computed earlier but whose locks are not
+     yet applied. The oldest one bounds the timestamp.
+  4. It confirms its leadership with a quorum. The next leader is elected after that, and gets a new
+     timestamp from the TSO before it computes any commit_ts.
+  5. It checks the applied locks. A transaction that got its commit_ts before step 1 has its lock there,
+     since a client asks for one only after its prewrites succeed. The oldest lock bounds the timestamp.
+It then announces the timestamp with its applied index. A replica may use the timestamp once it has
+applied that index.
 
-This is one region with one key or many; a transaction has one lock here. The leader may lose its
-place between any two steps and go on without knowing; it then sees the locks of that moment only.
+The model has one region, and each transaction has one lock. The leader may be deposed between any two
+steps and continue unaware; it then sees only the locks that existed at that point.
 
-How to read this. A specification says which states there are (VARIABLES), how all begins (Init), and
-which steps may happen (Next). A step is a formula: x is a variable before it and x' after it; /\ is
-"and", \/ is "or", [f EXCEPT ![k] = v] is the table f with another value for k. TLC, the model
-checker, tries every order of steps for a few participants, and looks in each state whether the
-promises at the end hold. A rule that is named by Holds can be left out through Without, to see what
-it is there for.
+Percolator.tla explains how to read a specification.
 *)
 EXTENDS Integers, FiniteSets
 
 CONSTANTS TxnsMax, ClockMax, Without
 
 VARIABLES
-  clock,   \* the oracle's newest timestamp
-  txns,    \* start_ts -> step, commit_ts as far as it is known, place in the log
+  clock,   \* the TSO's latest timestamp
+  txns,    \* start_ts -> step, commit_ts if known, log index
   maxTs,   \* the leader's max_ts
-  synced,  \* whether the leader has asked the oracle since it leads
-  round,   \* one attempt to move the safe timestamp
-  safe     \* the announced timestamp, and the place in the log that replicas must have applied
+  synced,  \* whether the leader has synced max_ts with the TSO since its election
+  round,   \* one attempt to advance the resolved ts
+  safe     \* the announced timestamp, and the log index that replicas must have applied
 
 vars == <<clock, txns, maxTs, synced, round, safe>>
 
@@ -129,7 +122,7 @@ Announce(ts, place) ==
   /\ safe' = IF ts > safe.ts THEN [ts |-> ts, place |-> place] ELSE safe
   /\ UNCHANGED <<clock, txns, maxTs, synced>>
 
-(* A leader that was deposed meanwhile knows the locks of that moment, and none that came later. *)
+(* A deposed leader sees the locks that existed when it was deposed, and no later ones. *)
 Resolve ==
   LET open == IF round.deposed THEN round.open ELSE Open
       place == IF round.deposed THEN round.place ELSE Written
@@ -139,7 +132,7 @@ Resolve ==
   /\ Announce(ts, place)
   /\ round' = Rest
 
-(* The old leader has heard; from now on the new one makes the rounds. *)
+(* The old leader steps down, and the new one runs the following rounds. *)
 StepDown ==
   /\ round.deposed
   /\ round' = Rest
@@ -175,7 +168,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-(* The promise: whoever has applied the log up to the place has all that the timestamp covers. *)
+(* Safety: a replica that has applied the announced index has every commit up to the timestamp. *)
 NothingMissed ==
   \A s \in In("committed") : txns[s].ts <= safe.ts => txns[s].place <= safe.place
 ===============================================================================

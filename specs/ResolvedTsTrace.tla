@@ -1,6 +1,6 @@
 ---------------------------- MODULE ResolvedTsTrace ----------------------------
-(* Holds safe timestamps that simulated stores announced against ResolvedTs. A trace is the life of
-   one key: its commits, in the order in which they were applied, and what was announced between. *)
+(* Checks the resolved timestamps of simulated stores against ResolvedTs. A trace is the history of one
+   key: its commits in apply order, interleaved with the announcements. *)
 EXTENDS ResolvedTs, Sequences, Steps
 
 VARIABLES run, step
