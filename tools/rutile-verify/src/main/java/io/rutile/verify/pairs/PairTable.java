@@ -89,9 +89,10 @@ public final class PairTable {
           refused(
               RECORDED,
               of(INCREMENTAL_BACKUP, LOG_RESTORE),
-              "`rutile backup` and `rutile restore` refuse to cross the change. Take a full backup"
-                  + " after it. A point in time during an import has only the files ingested by"
-                  + " then. BR [does not check](../backup.md#writes-that-bypass-the-log)."),
+              "`rutile backup` and `rutile restore` refuse to cross the change, unless it is an"
+                  + " ingest that the incremental backup has in full. Take a full backup after it."
+                  + " A point in time during an import has only the files ingested by then. BR"
+                  + " [does not check](../backup.md#writes-that-bypass-the-log)."),
           refused(
               of(GC_PAST_READER),
               of(GET, SCAN, QUERY, CACHED_QUERY, FOLLOWER_READ, STALE_READ, CHECKSUM),
