@@ -240,7 +240,7 @@ class WatchTest {
     try (watch) {
       assertThatThrownBy(() -> watch.poll(Duration.ofMinutes(1)))
           .isInstanceOf(MissedChangesException.class)
-          .hasMessageContainingAll(cause, "read the rows again");
+          .hasMessageContainingAll(cause, "read the rows again", "the timestamp of that read");
     }
   }
 

@@ -125,7 +125,9 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
       // The protocol has no error for a history that is incomplete, so Rutile uses this one.
       String text = error.getCompatibility().getRequiredVersion();
       if (text.startsWith("missed changes")) {
-        fail(Kind.MISSED_CHANGES, text + "; read the rows again and watch from that timestamp");
+        fail(
+            Kind.MISSED_CHANGES,
+            text + "; read the rows again and watch from the timestamp of that read");
       } else {
         fail(
             text.contains("GC safe point") ? Kind.SNAPSHOT_TOO_OLD : Kind.REJECTED,

@@ -114,7 +114,7 @@ final class Subscription implements Feeds.Listener {
             + row.getCommitTs()
             + " after its resolved ts "
             + span.resolvedTs()
-            + "; read the rows again and watch from that timestamp");
+            + "; read the rows again and watch from the timestamp of that read");
   }
 
   private void onVerified() {
