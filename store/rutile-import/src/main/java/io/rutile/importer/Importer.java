@@ -58,8 +58,8 @@ import org.slf4j.LoggerFactory;
  * <p>An ingest entry must find its files on every replica, since a replica without them can only be
  * repaired by a snapshot. So before the leader proposes one, it checks that every other replica's
  * store has the files, and sends any that are missing. It does not wait for unreachable stores if a
- * majority has the files: they will need a snapshot anyway. A replica that joins in the meantime
- * changes the epoch, which must match that of the files.
+ * majority has the files: their replicas will need a snapshot anyway. A replica that joins in the
+ * meantime changes the epoch, which must match that of the files.
  *
  * <p>Thread-safe; blocks on the disk. Downloads, applies and duplicate scans wait for a slot.
  */

@@ -63,8 +63,8 @@ final class StoreProcess {
   }
 
   /**
-   * Returns the JVM memory options for one of {@code servers} servers that share this machine.
-   * {@code RUTILE_HEAP} takes precedence if set.
+   * Returns the JVM memory options for each of the {@code servers} that share this machine. {@code
+   * RUTILE_HEAP} takes precedence if set.
    */
   static List<String> memoryOptions(Machine machine, int servers) {
     MemoryBudget each =

@@ -167,7 +167,7 @@ final class ObservedRegions {
     return record.length > 0 && (record[0] == 'P' || record[0] == 'D');
   }
 
-  /** Their start timestamps. One entry may hold the writes of several transactions. */
+  /** The start timestamps of the pipelined transactions in an entry, which may hold several. */
   private static Set<Long> pipelinedTransactions(AppliedBatch batch) {
     Set<Long> found = new HashSet<>();
     for (Modify modify : batch.modifies()) {

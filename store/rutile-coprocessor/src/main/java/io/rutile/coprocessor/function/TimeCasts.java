@@ -41,7 +41,7 @@ public final class TimeCasts {
     define(table, ScalarFuncSig.CastJsonAsTime, JSON, Target::ofJson);
   }
 
-  /** Returns INVALID for NULL, after reporting the reason to the context. */
+  /** Returns INVALID if the result is NULL, after reporting the reason to the context. */
   private interface Cast {
     long apply(Target target, EvalContext context, Column values, int row);
   }

@@ -17,7 +17,7 @@ final class JsonPrinter {
   private static final int DATE_BITS = 0b111;
   private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
-  /** A number with more integer digits is printed with an exponent. */
+  /** A number with more integer digits than this is printed with an exponent. */
   private static final int MAX_PLAIN_DIGITS = 16;
 
   /** A number with this many zeros after the point is printed with an exponent. */

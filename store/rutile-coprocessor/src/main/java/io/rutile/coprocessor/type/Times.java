@@ -187,8 +187,8 @@ public final class Times {
   }
 
   /**
-   * Converts to another type. Converting any other type to TIMESTAMP gives INVALID, because it does
-   * not denote an instant.
+   * Converts to the given type. Returns INVALID for a DATE or DATETIME converted to TIMESTAMP,
+   * because neither denotes an instant.
    */
   public static long withType(long time, int type) {
     if (type == type(time)) {

@@ -37,10 +37,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's configuration, as written in {@code tikv.toml}. TiKV settings that have no effect in
- * Rutile are accepted too, so that existing files work; the resource {@code
- * keys-without-effect.txt} lists them with the reason. Any other key is reported with its file, its
- * line and what is allowed.
+ * A store's configuration, as written in {@code tikv.toml}. Every setting declared here has an
+ * effect. TiKV settings that have none in Rutile are accepted too, so that existing files work; the
+ * resource {@code keys-without-effect.txt} lists them with the reason. Any other key is reported
+ * with its file, its line and what is allowed.
  *
  * <p>{@link #load} reads the file, applies the command line's overrides, and derives the remaining
  * defaults from the machine. The methods that build a module's settings require such a complete
@@ -197,7 +197,7 @@ public record TikvConfig(
         "raftstore.apply-pool-size",
         String.valueOf(Math.clamp(cores / 4, 2, WriteBatch.LANES_MAX)));
     items.put("server.grpc-raft-conn-num", String.valueOf(Math.clamp(storeLoops / 2, 1, 4)));
-    // A smaller WAL limit forces early memtable flushes, but a restart replays the whole WAL.
+    // A low limit forces early memtable flushes; a high one slows restarts, which replay the WAL.
     items.put(
         "rocksdb.max-total-wal-size",
         String.valueOf(Math.clamp(machine.memoryBytes() / 64, 256L << 20, 2L << 30)));

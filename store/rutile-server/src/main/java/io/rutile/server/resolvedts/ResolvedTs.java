@@ -182,7 +182,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Called when a region gets its first follower. */
+  /** Called when one of the {@link Followers} starts following a region that had none. */
   public void onFollowed() {
     RoundScheduler rounds = scheduler;
     if (rounds != null) {

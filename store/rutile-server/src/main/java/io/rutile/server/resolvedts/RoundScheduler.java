@@ -90,7 +90,7 @@ final class RoundScheduler implements AutoCloseable {
     }
   }
 
-  /** A region got its first follower: the next round starts within the followers' interval. */
+  /** A region is newly followed: the next round starts within {@link Followers#interval}. */
   synchronized void onFollowed() {
     reschedule();
   }

@@ -23,8 +23,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One type of data request, served in the same way as a unary RPC and, where it has a field there,
- * as a BatchCommands item. Immutable.
+ * One type of data request. It is a unary RPC, and also a BatchCommands item if that message has a
+ * field for it. Both are served alike. Immutable.
  *
  * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Other
  * clients treat it as a definite failure, so they would report a committed transaction as failed.

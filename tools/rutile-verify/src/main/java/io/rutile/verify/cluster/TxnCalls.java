@@ -369,9 +369,9 @@ final class TxnCalls {
   /**
    * Commits the lock, or rolls it back if {@code commitTs} is 0.
    *
-   * <p>A slow client may hold a lock that is long gone. If one of the transaction's keys was a
-   * deletion that GC has since removed, the client infers the wrong outcome, or finds neither lock
-   * nor commit. Its request then fails, and it reads again.
+   * <p>A slow client may try to resolve a lock that is long gone. If one of the transaction's keys
+   * was a deletion that GC has since removed, the client infers the wrong outcome, or finds neither
+   * lock nor commit. Its request then fails, and it reads again.
    */
   private void finish(LockInfo lock, long commitTs, long untilNanos) {
     world.probes.hit(commitTs > 0 ? "lock resolved by commit" : "lock resolved by rollback");

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * thread.
  *
  * <p>By default, each server is behind a proxy, and elections are ten times as fast as in
- * production: the election timeout is {@link #ELECTION_MILLIS}, and a lease is a little shorter.
+ * production: the minimum election timeout is {@link #ELECTION_MILLIS}, and a lease is a little
+ * shorter.
  */
 public final class ClusterProcesses implements AutoCloseable {
   public static final long ELECTION_MILLIS = 1_000;

@@ -40,7 +40,7 @@ final class TxnRun {
   final long startTs;
   final long lockTtlMillis;
 
-  /** Pessimistically locked keys, each with the timestamp at which it was read. */
+  /** Pessimistically locked keys, each with the timestamp up to which its lock saw all commits. */
   final Map<String, Long> lockedAt = new HashMap<>();
 
   /**

@@ -169,7 +169,10 @@ final class Attempt<Q extends MessageLite, A> {
     }
   }
 
-  /** Returns the error kind if a retry would get the same status, and otherwise null. */
+  /**
+   * Returns the error kind if the store rejected the request without executing it and would do so
+   * again; otherwise null.
+   */
   private static @Nullable Kind refusalOf(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, UNAUTHENTICATED -> Kind.PERMISSION_DENIED;
