@@ -1,6 +1,6 @@
 package io.rutile.cdc;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
 import io.rutile.region.observe.AppliedBatch;

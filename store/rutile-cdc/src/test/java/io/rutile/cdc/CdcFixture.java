@@ -1,7 +1,7 @@
 package io.rutile.cdc;
 
 import io.rutile.base.clock.ManualTimers;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.LogGap;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.memory.MemoryKvEngine;

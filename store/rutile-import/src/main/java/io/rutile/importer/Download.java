@@ -3,7 +3,7 @@ package io.rutile.importer;
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;

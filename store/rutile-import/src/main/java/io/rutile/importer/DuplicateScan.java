@@ -3,7 +3,7 @@ package io.rutile.importer;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;

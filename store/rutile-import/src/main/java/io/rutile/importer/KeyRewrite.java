@@ -1,7 +1,7 @@
 package io.rutile.importer;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.importsstpb.DownloadRequestType;
 import io.rutile.proto.importsstpb.RewriteRule;

@@ -2,7 +2,7 @@ package io.rutile.importer;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.importsstpb.Pair;
 import io.rutile.proto.importsstpb.RawWriteBatch;

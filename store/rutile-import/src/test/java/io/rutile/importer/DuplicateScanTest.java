@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.memory.MemoryKvEngine;

@@ -1,6 +1,6 @@
 package io.rutile.region;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.ForwardingPrefixCursor;
 import io.rutile.engine.api.PrefixCursor;
 

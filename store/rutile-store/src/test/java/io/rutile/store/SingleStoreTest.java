@@ -3,7 +3,7 @@ package io.rutile.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.heartbeat.RegionSizes;
 import io.rutile.base.heartbeat.StoreConstraints;
 import io.rutile.engine.api.Cf;

@@ -6,7 +6,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.Async;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;

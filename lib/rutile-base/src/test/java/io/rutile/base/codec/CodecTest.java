@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.testing.Seeds;
 import java.nio.charset.StandardCharsets;

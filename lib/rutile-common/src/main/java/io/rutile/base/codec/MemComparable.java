@@ -15,9 +15,9 @@ import java.util.Arrays;
  * <p>Stateless. Bad input fails with {@link CorruptionException}.
  */
 public final class MemComparable {
-  static final int GROUP = 8;
-  static final int STEP = GROUP + 1;
-  static final int FULL = 0xFF;
+  public static final int GROUP = 8;
+  public static final int STEP = GROUP + 1;
+  public static final int FULL = 0xFF;
 
   private MemComparable() {}
 
@@ -124,7 +124,7 @@ public final class MemComparable {
     return Arrays.copyOf(out, length + used);
   }
 
-  static CorruptionException bad(String what, int offset) {
+  public static CorruptionException bad(String what, int offset) {
     return new CorruptionException(
         ErrorCodes.CODEC_BAD_PADDING,
         "invalid memcomparable encoding: " + what + " at offset " + offset);

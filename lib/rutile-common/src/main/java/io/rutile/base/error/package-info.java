@@ -1,4 +1,4 @@
-/** Typed errors, with their codes and categories. */
+/** Typed errors, with their codes and categories, and helpers for logging them. */
 @NullMarked
 package io.rutile.base.error;
 

@@ -1,6 +1,6 @@
 package io.rutile.engine.rowcache;
 
-import io.rutile.base.codec.BytesHash;
+import io.rutile.base.codec.storage.BytesHash;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import java.nio.ByteBuffer;

@@ -2,7 +2,7 @@ package io.rutile.engine.rowcache;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.collect.SortedTree;
 import java.util.Arrays;
 

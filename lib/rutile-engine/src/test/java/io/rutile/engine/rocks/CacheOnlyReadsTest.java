@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;

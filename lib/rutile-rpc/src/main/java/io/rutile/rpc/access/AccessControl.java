@@ -9,7 +9,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.proto.accesspb.DescribeRequest;
 import io.rutile.proto.accesspb.DescribeResponse;
 import io.rutile.proto.accesspb.EnforcerGrpc;

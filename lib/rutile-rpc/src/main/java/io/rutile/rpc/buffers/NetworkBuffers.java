@@ -4,7 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.rpc.buffers.NetworkBuffers;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;

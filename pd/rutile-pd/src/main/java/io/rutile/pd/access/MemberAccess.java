@@ -2,7 +2,7 @@ package io.rutile.pd.access;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.RaftProgress;

@@ -1,8 +1,8 @@
 package io.rutile.pd.member;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.base.file.Directories;
-import io.rutile.base.log.LogThrottle;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;

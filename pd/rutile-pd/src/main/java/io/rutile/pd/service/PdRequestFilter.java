@@ -2,7 +2,7 @@ package io.rutile.pd.service;
 
 import com.google.protobuf.Message;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.etcdserverpb.RangeRequest;

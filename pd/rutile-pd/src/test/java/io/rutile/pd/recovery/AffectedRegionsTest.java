@@ -3,7 +3,7 @@ package io.rutile.pd.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.metapb.Region;
 import java.util.HexFormat;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,7 +1,7 @@
 package io.rutile.backup.coordinator;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.kvrpcpb.APIVersion;
 
 /** Converts between user keys and the encoded keys that bound regions. */

@@ -2,7 +2,7 @@ package io.rutile.backup.export;
 
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.txn.raw.RawEntries;

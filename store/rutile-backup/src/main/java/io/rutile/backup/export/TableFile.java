@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.base.clock.Randoms;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.SstWriter;

@@ -2,7 +2,7 @@ package io.rutile.backup.export;
 
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LastChange;

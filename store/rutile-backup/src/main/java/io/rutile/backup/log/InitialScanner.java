@@ -3,7 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.backup.log.RegionLog.Observation;
 import io.rutile.backup.log.RegionLog.Rescan;
 import io.rutile.backup.log.TaskHealth.Job;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
 import io.rutile.base.text.Texts;

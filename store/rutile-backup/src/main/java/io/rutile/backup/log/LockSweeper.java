@@ -1,8 +1,8 @@
 package io.rutile.backup.log;
 
 import io.rutile.backup.log.TaskHealth.Job;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.text.Texts;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;

@@ -5,7 +5,7 @@ import io.rutile.backup.storage.StorageException;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;

@@ -11,7 +11,7 @@ import io.rutile.backup.log.TaskBoard.DeletePrefix;
 import io.rutile.backup.log.TaskBoard.Edit;
 import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import java.nio.ByteBuffer;

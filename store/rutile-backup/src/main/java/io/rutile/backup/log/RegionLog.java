@@ -1,7 +1,7 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.metapb.Region;
 import java.util.ArrayList;
 import java.util.List;

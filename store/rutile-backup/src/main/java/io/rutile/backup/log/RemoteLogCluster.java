@@ -3,7 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;

@@ -9,7 +9,7 @@ import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.backup.log.LogEvent;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.DataFileInfo;
 import io.rutile.proto.backup.FileType;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.backup.storage.StorageUrl;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.StreamBackupError;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.codec;
 
-import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.type.DecimalCodec;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.codec;
 
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;

@@ -2,7 +2,7 @@ package io.rutile.coprocessor.codec;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.WireFormat;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 
 /** Builds protobuf messages from parts that are encoded already, without copying large ones. */
 public final class MessageBytes {

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.codec;
 
-import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.coprocessor.type.DecimalCodec;
 import io.rutile.coprocessor.vector.Column;

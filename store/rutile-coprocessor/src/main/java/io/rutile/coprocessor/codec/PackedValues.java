@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.codec;
 
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.FieldType;

@@ -2,7 +2,7 @@ package io.rutile.coprocessor.exec;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.ChunkWriter;
 import io.rutile.coprocessor.eval.EvalContext;

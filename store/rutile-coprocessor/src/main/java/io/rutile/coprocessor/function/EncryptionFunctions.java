@@ -5,7 +5,7 @@ import static io.rutile.coprocessor.eval.EvalType.INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.rutile.base.clock.Randoms;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.expr.FunctionTable;

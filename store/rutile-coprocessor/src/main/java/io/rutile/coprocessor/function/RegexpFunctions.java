@@ -4,7 +4,7 @@ import static io.rutile.coprocessor.eval.EvalType.BYTES;
 import static io.rutile.coprocessor.eval.EvalType.INT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.EvalType;

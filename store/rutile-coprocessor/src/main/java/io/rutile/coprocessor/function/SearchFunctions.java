@@ -6,7 +6,7 @@ import static io.rutile.coprocessor.eval.EvalType.REAL;
 import static io.rutile.coprocessor.function.Texts.ofTwoTexts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;

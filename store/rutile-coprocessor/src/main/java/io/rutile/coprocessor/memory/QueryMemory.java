@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.memory;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.memory.MemoryAccount;
 import java.util.function.Supplier;
 

@@ -2,7 +2,7 @@ package io.rutile.coprocessor.request;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.collect.Lists;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.PlanException;

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.scan;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.scan;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.MemComparable;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.vector.Column;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.scan;
 
-import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.PackedRow;
 import io.rutile.coprocessor.codec.PackedValues;

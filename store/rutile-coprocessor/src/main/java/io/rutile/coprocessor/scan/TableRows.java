@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.scan;
 
-import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.ClusteredKeys;
 import io.rutile.coprocessor.codec.Datums;

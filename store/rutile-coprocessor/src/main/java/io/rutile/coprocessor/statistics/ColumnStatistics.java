@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.statistics;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.exec.Query.Checkpoint;

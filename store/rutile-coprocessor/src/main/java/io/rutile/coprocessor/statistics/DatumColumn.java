@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.statistics;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.exec.Batch;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.Datums;

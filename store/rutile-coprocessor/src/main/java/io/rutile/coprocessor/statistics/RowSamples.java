@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;

@@ -2,7 +2,7 @@ package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.collation.Collation;

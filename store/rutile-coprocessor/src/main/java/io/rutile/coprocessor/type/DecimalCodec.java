@@ -5,9 +5,9 @@ import static io.rutile.coprocessor.type.Decimal.WORD_BASE;
 import static io.rutile.coprocessor.type.Decimal.WORD_DIGITS;
 import static io.rutile.coprocessor.type.Decimal.wordsOf;
 
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.coprocessor.type.Decimal.Outcome;

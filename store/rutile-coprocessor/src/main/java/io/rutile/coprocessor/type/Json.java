@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.type;
 
-import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.coprocessor.eval.EvalException;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.type;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.eval.EvalException;
 import java.util.ArrayList;
 import java.util.Arrays;

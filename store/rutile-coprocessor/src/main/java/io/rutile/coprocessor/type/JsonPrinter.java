@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.type;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.eval.EvalException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;

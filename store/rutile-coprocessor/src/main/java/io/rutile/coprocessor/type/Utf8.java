@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.type;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.eval.EvalException;
 
 /** Operates on UTF-8 bytes in place, without creating a {@link String}. */

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.corpus;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.corpus;
 
-import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.MysqlType;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.mutant.DrawsThresholds;
 import io.rutile.base.mutant.Thresholds;
 import io.rutile.base.testing.Seeds;

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Randoms;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.TableKeys;

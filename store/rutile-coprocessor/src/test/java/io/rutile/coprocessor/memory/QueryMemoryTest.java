@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.sun.management.ThreadMXBean;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;

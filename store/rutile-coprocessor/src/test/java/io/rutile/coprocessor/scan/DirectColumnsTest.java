@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.ByteWriter;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.ByteWriter;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.base.testing.Seeds;
 import io.rutile.coprocessor.codec.Datums;

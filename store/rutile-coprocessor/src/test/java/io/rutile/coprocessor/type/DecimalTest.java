@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.testing.Seeds;
 import io.rutile.coprocessor.type.Decimal.Outcome;

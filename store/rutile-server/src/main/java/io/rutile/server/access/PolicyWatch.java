@@ -6,7 +6,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.Async;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.proto.accesspb.Policy;

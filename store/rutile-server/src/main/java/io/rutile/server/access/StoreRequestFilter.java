@@ -6,7 +6,7 @@ import static io.rutile.server.access.TenantKeys.writable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;

@@ -5,7 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;

@@ -3,7 +3,7 @@ package io.rutile.server.gateway;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.Async;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;

@@ -2,7 +2,7 @@ package io.rutile.server.node;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.base.text.Causes;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;

@@ -1,8 +1,8 @@
 package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.base.error.RutileException;
-import io.rutile.base.log.LogThrottle;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

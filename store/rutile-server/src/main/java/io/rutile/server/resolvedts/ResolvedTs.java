@@ -5,7 +5,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.Async;
-import io.rutile.base.log.LogThrottle;
+import io.rutile.base.error.LogThrottle;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;

@@ -2,7 +2,7 @@ package io.rutile.server.service;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import io.grpc.StatusRuntimeException;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.backup.BackupGrpc;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;

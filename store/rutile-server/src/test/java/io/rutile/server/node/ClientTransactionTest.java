@@ -13,7 +13,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.kv.KeyMode;
 import io.rutile.client.kv.KvException;
 import io.rutile.client.kv.RawClient;

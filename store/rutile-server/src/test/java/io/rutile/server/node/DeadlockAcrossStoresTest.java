@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.deadlock.DeadlockGrpc;
 import io.rutile.proto.deadlock.DeadlockRequest;
 import io.rutile.proto.deadlock.DeadlockResponse;

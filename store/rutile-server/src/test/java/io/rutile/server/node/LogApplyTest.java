@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.Local;
 import io.rutile.proto.backup.StorageBackend;

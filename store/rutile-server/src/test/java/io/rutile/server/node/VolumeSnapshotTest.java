@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.backup.BackupGrpc;
 import io.rutile.proto.backup.CheckAdminRequest;
 import io.rutile.proto.backup.CheckAdminResponse;

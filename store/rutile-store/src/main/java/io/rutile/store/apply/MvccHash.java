@@ -2,8 +2,8 @@ package io.rutile.store.apply;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;

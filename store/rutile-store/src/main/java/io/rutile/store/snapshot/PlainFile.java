@@ -1,6 +1,6 @@
 package io.rutile.store.snapshot;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.store.region.DataKeys;

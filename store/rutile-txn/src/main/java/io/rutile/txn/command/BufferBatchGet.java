@@ -3,7 +3,7 @@ package io.rutile.txn.command;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.BufferBatchGetRequest;
 import io.rutile.proto.kvrpcpb.BufferBatchGetResponse;

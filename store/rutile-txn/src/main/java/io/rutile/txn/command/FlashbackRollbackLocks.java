@@ -1,7 +1,7 @@
 package io.rutile.txn.command;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;

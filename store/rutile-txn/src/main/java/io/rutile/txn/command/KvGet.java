@@ -4,7 +4,7 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;

@@ -2,7 +2,7 @@ package io.rutile.txn.command;
 
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.MvccGetByStartTsRequest;

@@ -4,7 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;

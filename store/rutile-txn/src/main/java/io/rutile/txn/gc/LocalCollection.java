@@ -2,8 +2,8 @@ package io.rutile.txn.gc;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;

@@ -1,7 +1,7 @@
 package io.rutile.txn.gc;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.KeyCodec;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.rutile.txn.gc;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.EngineReader;

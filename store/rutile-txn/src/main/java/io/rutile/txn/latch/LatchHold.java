@@ -1,6 +1,6 @@
 package io.rutile.txn.latch;
 
-import io.rutile.base.codec.BytesHash;
+import io.rutile.base.codec.storage.BytesHash;
 import java.util.Arrays;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.PrefixCursor;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.rutile.txn.mvcc;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.kvrpcpb.IsolationLevel;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import io.rutile.txn.error.LockInfos;

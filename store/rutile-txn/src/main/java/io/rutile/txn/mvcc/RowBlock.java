@@ -1,7 +1,7 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.MemComparable;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.threshold.Threshold;

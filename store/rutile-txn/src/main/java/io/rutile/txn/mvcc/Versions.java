@@ -1,7 +1,7 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.txn.error.TxnError;

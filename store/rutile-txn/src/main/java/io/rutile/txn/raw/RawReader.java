@@ -1,7 +1,7 @@
 package io.rutile.txn.raw;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;

@@ -3,7 +3,7 @@ package io.rutile.txn.raw;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;

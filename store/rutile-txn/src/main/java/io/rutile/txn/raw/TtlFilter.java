@@ -1,7 +1,7 @@
 package io.rutile.txn.raw;
 
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.CompactionFilter;

@@ -1,7 +1,7 @@
 package io.rutile.txn.record;
 
-import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteReader;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.rutile.txn.resolvedts;
 
-import io.rutile.base.codec.BytesHash;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.BytesHash;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.rutile.txn.scan;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EntriesAhead;

@@ -1,7 +1,7 @@
 package io.rutile.txn.scan;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.DeadRanges;
 import org.jspecify.annotations.Nullable;

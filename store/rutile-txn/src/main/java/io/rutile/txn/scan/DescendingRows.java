@@ -1,7 +1,7 @@
 package io.rutile.txn.scan;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EngineReader;

@@ -3,7 +3,7 @@ package io.rutile.txn.storage;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;

@@ -2,7 +2,7 @@ package io.rutile.txn.storage;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;

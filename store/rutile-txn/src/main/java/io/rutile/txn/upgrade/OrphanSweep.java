@@ -2,9 +2,9 @@ package io.rutile.txn.upgrade;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;

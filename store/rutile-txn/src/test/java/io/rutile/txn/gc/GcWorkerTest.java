@@ -129,7 +129,8 @@ class GcWorkerTest {
   }
 
   private static byte[] bound(char mode, int keyspace) {
-    return io.rutile.base.codec.KeyCodec.encode(new byte[] {(byte) mode, 0, 0, (byte) keyspace});
+    return io.rutile.base.codec.storage.KeyCodec.encode(
+        new byte[] {(byte) mode, 0, 0, (byte) keyspace});
   }
 
   private static GcSettings settings(int batchKeys, long bytesPerSecond) {

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;

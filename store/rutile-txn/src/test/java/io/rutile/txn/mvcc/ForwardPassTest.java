@@ -2,9 +2,9 @@ package io.rutile.txn.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;

@@ -3,7 +3,7 @@ package io.rutile.txn.storage;
 import static io.rutile.txn.testing.TestStorage.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;

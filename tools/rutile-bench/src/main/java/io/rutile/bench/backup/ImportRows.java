@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
 import io.rutile.client.pd.GrpcPdClient;

@@ -3,7 +3,7 @@ package io.rutile.bench.copr;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.memory.OffHeap;

@@ -1,6 +1,6 @@
 package io.rutile.bench.copr;
 
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.type.Decimal;
 import io.rutile.coprocessor.type.DecimalCodec;
 import java.nio.ByteBuffer;

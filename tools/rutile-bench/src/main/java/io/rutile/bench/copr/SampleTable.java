@@ -11,8 +11,8 @@ import static io.rutile.bench.copr.Plans.LONG;
 import static io.rutile.bench.copr.Plans.TEXT;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;

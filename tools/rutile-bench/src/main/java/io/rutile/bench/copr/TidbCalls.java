@@ -5,7 +5,7 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusException;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;

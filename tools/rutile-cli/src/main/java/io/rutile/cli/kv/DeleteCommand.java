@@ -1,7 +1,7 @@
 package io.rutile.cli.kv;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;

@@ -1,7 +1,7 @@
 package io.rutile.cli.tikvctl;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.debug.DebugClient;
 import io.rutile.proto.kvrpcpb.MvccInfo;
 import io.rutile.proto.metapb.Region;

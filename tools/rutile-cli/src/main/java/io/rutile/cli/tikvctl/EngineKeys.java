@@ -1,6 +1,6 @@
 package io.rutile.cli.tikvctl;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.store.region.DataKeys;
 import java.util.Arrays;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.debug.DebugClient;

@@ -3,7 +3,7 @@ package io.rutile.cli.tikvctl;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.debug.DebugClient;
 import io.rutile.client.debug.DebugException;
 import io.rutile.client.internal.route.RegionWalk;

@@ -2,7 +2,7 @@ package io.rutile.cli.tikvctl;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.MvccInfo;
 import io.rutile.proto.kvrpcpb.MvccLock;

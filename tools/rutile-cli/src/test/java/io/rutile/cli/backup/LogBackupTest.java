@@ -10,7 +10,7 @@ import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;

@@ -13,7 +13,7 @@ import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.testing.OneNode;

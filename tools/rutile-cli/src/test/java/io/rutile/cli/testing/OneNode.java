@@ -10,7 +10,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;

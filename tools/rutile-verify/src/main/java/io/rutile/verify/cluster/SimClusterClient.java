@@ -7,7 +7,7 @@ import io.rutile.backup.coordinator.ProgressListener;
 import io.rutile.backup.log.GapBoard;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Randoms;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.gap.LogGap;

@@ -1,7 +1,7 @@
 package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.cdc.Connection;
 import io.rutile.client.internal.watch.Feeds;
 import io.rutile.pd.core.RegionInfo;

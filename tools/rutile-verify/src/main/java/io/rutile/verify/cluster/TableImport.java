@@ -1,7 +1,7 @@
 package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.importer.ImportException;
 import io.rutile.importer.PairWriter;
 import io.rutile.proto.importsstpb.Pair;

@@ -1,8 +1,8 @@
 package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Action;

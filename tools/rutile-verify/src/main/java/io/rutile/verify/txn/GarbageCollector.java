@@ -1,7 +1,7 @@
 package io.rutile.verify.txn;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.LockInfo;

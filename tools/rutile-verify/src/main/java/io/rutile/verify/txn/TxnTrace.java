@@ -1,7 +1,7 @@
 package io.rutile.verify.txn;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
 import io.rutile.region.WriteBatchData;

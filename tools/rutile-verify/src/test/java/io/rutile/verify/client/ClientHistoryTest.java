@@ -3,8 +3,8 @@ package io.rutile.verify.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.cli.testing.OneNode;

@@ -5,7 +5,7 @@ import static io.rutile.verify.engine.KeySpace.bytes;
 import static io.rutile.verify.engine.KeySpace.text;
 
 import com.google.protobuf.Message;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KeyError;

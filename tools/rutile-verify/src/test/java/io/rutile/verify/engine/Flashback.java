@@ -5,7 +5,7 @@ import static io.rutile.verify.engine.KeySpace.bytes;
 import static io.rutile.verify.engine.KeySpace.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;

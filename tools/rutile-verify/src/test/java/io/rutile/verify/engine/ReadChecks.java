@@ -7,7 +7,7 @@ import static io.rutile.verify.engine.KeySpace.version;
 import static io.rutile.verify.engine.KeySpace.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.kvrpcpb.APIVersion;

@@ -10,7 +10,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.rutile.backup.export.BackupProbe;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;

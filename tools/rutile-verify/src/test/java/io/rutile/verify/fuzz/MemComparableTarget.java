@@ -3,8 +3,8 @@ package io.rutile.verify.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.MemComparable;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import java.util.Arrays;
 import java.util.List;

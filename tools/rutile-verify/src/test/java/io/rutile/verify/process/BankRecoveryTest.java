@@ -4,7 +4,7 @@ import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.cli.Main;
 import io.rutile.cli.testing.OneNode;

@@ -1,7 +1,7 @@
 package io.rutile.verify.process;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.codec.storage.ByteWriter;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.proto.coprocessor.KeyRange;

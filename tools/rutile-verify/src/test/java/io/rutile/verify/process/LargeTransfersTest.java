@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusException;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.backup.BackupGrpc;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;

@@ -7,7 +7,7 @@ import com.google.protobuf.Message;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.debugpb.DebugGrpc;

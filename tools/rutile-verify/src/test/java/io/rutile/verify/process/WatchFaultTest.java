@@ -3,7 +3,7 @@ package io.rutile.verify.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.cli.pdctl.PdHttp;

@@ -3,7 +3,7 @@ package io.rutile.verify.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.cli.testing.OneNode;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.Context;

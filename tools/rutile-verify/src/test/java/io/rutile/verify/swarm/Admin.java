@@ -2,7 +2,7 @@ package io.rutile.verify.swarm;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.debugpb.CompactRequest;
 import io.rutile.proto.debugpb.DB;
 import io.rutile.proto.debugpb.DebugGrpc;

@@ -1,7 +1,7 @@
 package io.rutile.verify.swarm;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.client.Bytes;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;

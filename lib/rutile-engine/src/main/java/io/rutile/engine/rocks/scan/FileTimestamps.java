@@ -1,8 +1,8 @@
 package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.catalog.SstCatalog.Newest;

@@ -1,6 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
-import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.storage.ByteReader;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.DataFiles;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule.checker;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 
 /** Decodes TiDB's table keys, which begin with {@code t} and an eight-byte table ID. */

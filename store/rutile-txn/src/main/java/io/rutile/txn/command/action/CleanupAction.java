@@ -1,7 +1,7 @@
 package io.rutile.txn.command.action;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.txn.command.action.RollbackAction.IfMissing;
 import io.rutile.txn.error.LockInfos;
 import io.rutile.txn.error.TxnError;

@@ -1,6 +1,6 @@
 package io.rutile.txn.command.action;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.mvcc.MvccReader;
 import io.rutile.txn.record.Lock;

@@ -1,6 +1,6 @@
 package io.rutile.txn.command.action;
 
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.PrefixCursor;
 import io.rutile.txn.record.WriteRef;

@@ -2,7 +2,7 @@ package io.rutile.txn.command.action;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.RequestOrigin;

@@ -1,6 +1,7 @@
-package io.rutile.base.codec;
+package io.rutile.base.codec.storage;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.MemoryAccount;
 import java.util.Arrays;
 

@@ -1,5 +1,7 @@
-package io.rutile.base.codec;
+package io.rutile.base.codec.storage;
 
+import io.rutile.base.codec.MemComparable;
+import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package io.rutile.base.log;
+package io.rutile.base.error;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.rutile.base.log;
+package io.rutile.base.error;
 
 import io.rutile.base.clock.Clock;
 import java.time.Duration;

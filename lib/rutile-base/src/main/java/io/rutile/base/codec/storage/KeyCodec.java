@@ -1,10 +1,12 @@
-package io.rutile.base.codec;
+package io.rutile.base.codec.storage;
 
 import static io.rutile.base.codec.MemComparable.FULL;
 import static io.rutile.base.codec.MemComparable.GROUP;
 import static io.rutile.base.codec.MemComparable.STEP;
 import static io.rutile.base.codec.MemComparable.bad;
 
+import io.rutile.base.codec.MemComparable;
+import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.memory.OffHeap;

@@ -1,4 +1,4 @@
-package io.rutile.base.codec;
+package io.rutile.base.codec.storage;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
