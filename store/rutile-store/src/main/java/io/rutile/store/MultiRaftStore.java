@@ -275,7 +275,7 @@ final class MultiRaftStore implements Store {
 
   /**
    * The error for a key outside the region. Null if there is none, or if the request's epoch
-   * differs.
+   * version differs.
    */
   private static @Nullable RegionErrorException outOfRangeError(
       ReadView view, RegionContext context, List<Modify> modifies) {

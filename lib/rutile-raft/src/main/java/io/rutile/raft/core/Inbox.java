@@ -80,8 +80,8 @@ final class Inbox {
   }
 
   /**
-   * Tells a stale leader of the new term, which it would not learn from a peer under a vote
-   * embargo.
+   * Tells a stale leader of the new term, which it would not otherwise learn from a peer under a
+   * vote embargo.
    */
   private void answerOldTerm(Message message) {
     MessageType type = message.getMsgType();

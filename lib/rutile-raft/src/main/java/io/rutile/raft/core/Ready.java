@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *       Ready without anything to write is durable as soon as all earlier ones are;
  *   <li>applies {@link #committedEntries()} in order and calls {@code RaftNode.advanceApplied}.
  *       They need not wait for this Ready's write: they are durable here, or on a majority of the
- *       others (see {@code RaftNode.setApplyAheadLimit}).
+ *       others (see {@link ApplyControl#setApplyAheadLimit}).
  * </ol>
  *
  * @param number counts from 1, without gaps

@@ -31,7 +31,7 @@ public interface RaftStorage {
   /**
    * Whether entries from {@code low} can be read without waiting for the disk; asked before they
    * are sent to a follower. A storage that answers false fetches them in the background, with the
-   * term of the preceding entry, and the driver then calls {@code RaftNode.onEntriesFetched}.
+   * term of the preceding entry, and the driver then calls {@code Replication.onEntriesFetched}.
    */
   default boolean prefetch(long low, long maxBytes) {
     return true;

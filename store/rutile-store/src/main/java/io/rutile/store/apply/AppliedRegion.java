@@ -172,7 +172,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   /**
-   * Hashes an engine snapshot taken now, which is the same on every replica after the same entry.
+   * Starts hashing the region's data as of this entry, so that all replicas hash the same state.
    */
   private void hash(ByteString method) {
     touch();

@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The hash of a replica's data. TiKV 8.1 and later releases may disagree about a row with many new
- * versions ({@link MvccHash}), so there is a value for each. Likewise, Rutile's earlier releases
- * leave out old RawKV versions.
+ * The hash of a replica's data. TiKV releases up to 8.1 may disagree with later ones about a row
+ * with many new versions ({@link MvccHash}), so there is a value for each. Likewise, Rutile's
+ * earlier releases leave out old RawKV versions.
  *
  * @param isExchanged whether it uses Rutile's own method, whose hashes the replicas exchange
  */

@@ -93,7 +93,7 @@ final class LoopLog {
     handedOver--;
   }
 
-  /** Returns the appends that the loop has written itself. Must be called before the next flush. */
+  /** Returns the appends that the loop has made durable itself since the last call. */
   List<LogAppend> takeWritten() {
     List<LogAppend> done = List.copyOf(written);
     written.clear();

@@ -105,7 +105,7 @@ final class CommandRun<R extends Message> {
     if (begun.get()) {
       timeout.cancel();
     } else if (scheduler.parts().raftKv().rowCacheReader(context) == null) {
-      // The region has no valid lease, so it may not accept writes either.
+      // The region may have no valid lease, and may not accept writes either.
       dispatcher.resume(request, this::checkRegion);
     }
   }
