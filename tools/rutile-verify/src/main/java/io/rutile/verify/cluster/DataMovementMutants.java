@@ -44,7 +44,7 @@ public final class DataMovementMutants {
 
   public static List<Fault> all() {
     return List.of(
-        new Fault(cancelledScanIsDone(), "passed a change", 38),
+        new Fault(cancelledScanIsDone(), "passed a change", 7),
         new Fault(overflowIsDropped(), "passed a change", 6),
         new Fault(gcIsNotHeld(), "stopped without a reason", 2),
         new Fault(scanIgnoresGc(), "passed a change", 4),

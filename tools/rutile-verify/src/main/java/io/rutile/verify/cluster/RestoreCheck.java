@@ -109,7 +109,7 @@ final class RestoreCheck {
 
   /** A cluster can be restored only once, so the attempts that may be refused come first. */
   private void restoreAnyPoint() {
-    boolean crossDrops = random.nextBoolean(); // which succeeds
+    boolean crossDrops = random.nextInt(3) == 0; // which succeeds
     for (Chain chain : backups.chains()) {
       long checkpoint = backups.checkpoint();
       if (hasBulkChange(chain.backupTs(), checkpoint, crossDrops)
@@ -129,9 +129,13 @@ final class RestoreCheck {
     chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
   }
 
-  /** Often the last one, or the one with the most incremental backups. */
+  /** Often one that crosses a dropped table, the last one, or the longest. */
   private Chain anyChain() {
     List<Chain> chains = backups.chains();
+    Optional<Chain> acrossDrop = chains.stream().filter(this::spansBulkChange).findFirst();
+    if (acrossDrop.isPresent()) {
+      return random.nextBoolean() ? acrossDrop.get() : chains.getLast();
+    }
     return switch (random.nextInt(3)) {
       case 0 -> chains.getLast();
       case 1 ->
@@ -139,6 +143,11 @@ final class RestoreCheck {
               chains.reversed(), Comparator.comparingInt(chain -> chain.backups().size()));
       default -> Draws.oneOf(random, chains);
     };
+  }
+
+  /** Rare, because an incremental backup can cross only a dropped table. */
+  private boolean spansBulkChange(Chain chain) {
+    return hasBulkChange(chain.backups().getFirst().sight().readTs(), chain.backupTs(), true);
   }
 
   private boolean hasBulkChange(long afterTs, long upToTs, boolean withDrops) {

@@ -52,18 +52,27 @@ final class TableAdmin {
         "admin",
         self -> {
           while (self.sleepBefore(random.nextLong(INTERVAL_NANOS_MAX), untilNanos)) {
-            change(Draws.oneOf(random, changes));
+            change(Draws.oneOf(random, changes), anyTable());
           }
         });
   }
 
-  /** Destroys a random table's range. Every replica must have caught up. */
+  /** Picks one of TiDB's tables about half of the time. Every replica must have caught up. */
   void destroyTable() {
-    change(table -> new TableDeletions(cluster, history).destroyRange(table));
+    Table table =
+        cluster.layout.txnTables().stream()
+            .filter(Table::belongsToTidb)
+            .findFirst()
+            .filter(_ -> random.nextBoolean())
+            .orElseGet(this::anyTable);
+    change(new TableDeletions(cluster, history)::destroyRange, table);
   }
 
-  private void change(Consumer<Table> change) {
-    Table table = Draws.oneOf(random, cluster.layout.txnTables());
+  private Table anyTable() {
+    return Draws.oneOf(random, cluster.layout.txnTables());
+  }
+
+  private void change(Consumer<Table> change, Table table) {
     writers.exclusively(
         table,
         () -> {
