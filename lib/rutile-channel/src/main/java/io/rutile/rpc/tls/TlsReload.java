@@ -75,7 +75,7 @@ final class TlsReload {
     return List.of(version(files.cert()), version(files.key()), version(files.ca()));
   }
 
-  /** Empty for a file that is not accessible; reading it then says why. */
+  /** Empty for a file that is not accessible; the subsequent read reports the error. */
   private static List<Object> version(Path file) {
     try {
       BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);

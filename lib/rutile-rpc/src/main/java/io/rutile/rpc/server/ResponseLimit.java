@@ -12,12 +12,8 @@ import io.rutile.base.memory.MemoryQuota;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses a large unary response before it is serialized, unless it fits into the server's quota.
- * This suits services that answer from memory: their responses share the bytes of the state, so
- * serialization is where the memory goes.
- *
- * <p>Large responses may fill only three quarters of the quota, which leaves room for small calls.
- * Safe for use by any thread.
+ * Refuses a large unary response before it is serialized, unless it fits into the server's quota. This suits services that answer from memory: their responses reference existing data, so they allocate little until they are serialized.
+ * <p>Large responses may fill only three quarters of the quota, which leaves room for small calls. Thread-safe.
  */
 public final class ResponseLimit implements ServerInterceptor {
   private static final int LARGE_BYTES = 64 << 10;
@@ -38,7 +34,9 @@ public final class ResponseLimit implements ServerInterceptor {
     return next.startCall(unary ? new LimitedCall<>(call) : call, headers);
   }
 
-  /** Synchronized, because the quota is charged only by sending. Returns the refusal, if any. */
+  /**
+   * Sends the response, or returns the error status. Synchronized because sending charges the quota, so the check and the send must be atomic.
+   */
   private synchronized @Nullable Status sendIfItFits(int bytes, Runnable send) {
     long limit = quota.limitBytes() / 4 * 3;
     String response = "the request was executed, but its response of " + bytes + " bytes ";

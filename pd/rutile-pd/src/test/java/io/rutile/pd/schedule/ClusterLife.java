@@ -35,7 +35,7 @@ final class ClusterLife {
   private static final int STEP_MILLIS = 40;
 
   /**
-   * The longest round of the patrol. A real PD needs 10 s, which would be most of the run's CPU.
+   * Maximum duration of a region patrol. A real PD takes 10 s, but that rate would dominate the test's CPU time.
    */
   private static final int PATROL_SECONDS = 7 * MINUTE;
 
@@ -216,7 +216,9 @@ final class ClusterLife {
     return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
   }
 
-  /** A table is a run of a twentieth of the regions, and of 2,000 at most. */
+  /**
+   * Resizes a table, modeled as 5% of the regions (contiguous, at most 2,000).
+   */
   private void resizeTable(LongUnaryOperator change) {
     int count = Math.min(2000, sim.regions.size() / 20);
     int first = random.nextInt(sim.regions.size() - count);
@@ -255,7 +257,9 @@ final class ClusterLife {
     sim.scheduling.uninstall(EVICT);
   }
 
-  /** Other files leave one store 4 GiB for some minutes, while maintenance continues elsewhere. */
+  /**
+   * Fills one store's disk until 4 GiB are free, and meanwhile restarts a store in another zone.
+   */
   private void fillDisk() {
     long full = any(stores);
     LongUnaryOperator free = sim.freeBytes;

@@ -15,7 +15,9 @@ import java.util.List;
 public final class LogAdmin {
   private static final String TASK_NAME = "rutile";
 
-  /** How long a tool that is killed before it has created its task holds GC. */
+  /**
+   * TTL of the initial service safe point. Limits how long GC is blocked if the tool dies before creating the task.
+   */
   private static final Duration STARTUP_TTL = Duration.ofMinutes(10);
 
   private final LogTasks tasks;
@@ -29,9 +31,7 @@ public final class LogAdmin {
   }
 
   /**
-   * Starts to log all keys. GC is held from before the task exists, so it does not matter how long
-   * the first flush takes.
-   *
+   * Starts a log backup of all keys. The service safe point is set before the task is created, so GC cannot overtake a slow first flush.
    * @param cipher without a key, the log is not encrypted
    * @return the timestamp after which changes are logged
    */

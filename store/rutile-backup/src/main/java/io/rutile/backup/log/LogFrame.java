@@ -43,7 +43,7 @@ final class LogFrame {
   }
 
   /**
-   * @param keys carries the keys supplied for the restore
+   * @param keys the restore request, which carries the decryption keys
    */
   LogFrame(ObjectStorage storage, KVMeta meta, ApplyRequest keys, SealedKeys sealer) {
     this.storage = storage;
@@ -58,7 +58,7 @@ final class LogFrame {
   }
 
   /**
-   * @throws CorruptionException when the bytes are not what was written
+   * @throws CorruptionException if the file's length or checksum does not match, or it cannot be decompressed
    */
   void forEach(Consumer<LogEvent> visitor) {
     try {

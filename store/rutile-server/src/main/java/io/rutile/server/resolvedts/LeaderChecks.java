@@ -7,6 +7,8 @@ import java.util.concurrent.CompletionStage;
 /** Sends CheckLeader requests to other stores. */
 @FunctionalInterface
 public interface LeaderChecks {
-  /** Asks a store which of the leaders its peers follow; times out after a few seconds. */
+  /**
+   * Asks a store to confirm that its peers still follow the given leaders. Times out after a few seconds.
+   */
   CompletionStage<CheckLeaderResponse> ask(long storeId, CheckLeaderRequest request);
 }

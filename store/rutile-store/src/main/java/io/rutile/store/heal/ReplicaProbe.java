@@ -21,7 +21,7 @@ final class ReplicaProbe {
     byte[] end = DataKeys.endOf(range.end());
     for (Cf cf : Cf.data()) {
       try (EngineIterator entries = engine.iterator(cf, start, end, NO_FILL_CACHE)) {
-        // Each move loads the value, from a blob file too.
+        // Advancing the iterator loads each value, including blob values.
         boolean valid = entries.seekToFirst();
         while (valid) {
           valid = entries.next();

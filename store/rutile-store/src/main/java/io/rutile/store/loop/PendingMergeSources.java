@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Passes a merge target's request to the source's peer, once there is one. If the source was
+ * Passes a merge target's catch-up request to the source peer, once it is initialized. If the source was
  * destroyed first, the target cannot apply the merge and needs a snapshot. Owned by: the sources'
  * store loop.
  */

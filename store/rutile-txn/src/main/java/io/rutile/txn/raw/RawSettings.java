@@ -8,9 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The settings that all raw requests of a store share.
- *
  * @param format the storage format of the gate's API version
- * @param maxKeySize limit of a key as the client sends it, in bytes ({@code storage.max-key-size})
+ * @param maxKeySize maximum size of a user key, in bytes ({@code storage.max-key-size})
  */
 record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock clock) {
   static RawSettings of(ApiVersionGate gate, int maxKeySize, Clock clock) {
@@ -21,7 +20,9 @@ record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock 
     return TimeUnit.MILLISECONDS.toSeconds(clock.wallMillis());
   }
 
-  /** What a new entry's TTL is counted from. */
+  /**
+   * The start time of a new entry's TTL, in Unix seconds.
+   */
   long writeSeconds() {
     return TimeUnit.MILLISECONDS.toSeconds(TtlClock.startMillis(clock));
   }

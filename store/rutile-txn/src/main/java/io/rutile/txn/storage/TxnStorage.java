@@ -489,7 +489,9 @@ public final class TxnStorage implements AutoCloseable {
     lockManager.cancelRegion(regionId, RegionErrors.notLeader(regionId, null));
   }
 
-  /** Changes the scheduler's limits that can change online. */
+  /**
+   * Updates the scheduler's dynamic limits.
+   */
   public void setWriteLimits(long pendingWriteThreshold, long memoryQuota) {
     scheduler.setLimits(pendingWriteThreshold, memoryQuota);
   }

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Deleted records reach the compaction filter, and must not hide what was restored under them. */
+/**
+ * The compaction filter also sees range-deleted records. They must not cause it to drop older versions that were restored afterwards.
+ */
 class RestoreOverDeletionTest {
   /** Enough for a range tombstone. */
   private static final int ROWS = 5000;

@@ -124,7 +124,9 @@ final class CrashRun {
     await(() -> reached.getAsBoolean() ? null : "timed out waiting until " + goal, order);
   }
 
-  /** Runs until {@code obstacle} returns null; fails with what it returned last. */
+  /**
+   * Retries the request until {@code obstacle} returns null. On timeout, fails with its last message.
+   */
   void await(Supplier<@Nullable String> obstacle, Runnable order) {
     long deadline = now() + TIMEOUT_NANOS;
     long nextOrder = now();

@@ -79,7 +79,7 @@ class AccessControlTest {
           "mutations.value",
           "pairs.value",
           "CommitRequest.primary_key", // only compared with the lock, for diagnostics
-          "SplitRegionRequest.split_key"); // ignored beside split_keys
+          "SplitRegionRequest.split_key"); // ignored when split_keys is set
 
   @TempDir static Path directory;
   private static Map<String, Descriptor> rpcs;
@@ -109,7 +109,7 @@ class AccessControlTest {
   }
 
   /**
-   * A new cluster splits by itself. After that, all keys of these tests are in the first region.
+   * Waits for a new cluster's initial split. After that, all keys of these tests are in the first region.
    */
   private static void awaitFirstRegion() throws Exception {
     var lookups = PDGrpc.newBlockingStub(cluster.as("alice").to(pd.clientUrl()));
@@ -299,7 +299,7 @@ class AccessControlTest {
         }
         assertThat(call("alice", store.address(), rpc.getKey(), request.build()).isOk()).isTrue();
 
-        // 0 stands for two phases, with a commit ts from the TSO.
+        // 0 means a fallback to 2PC, which takes its commit ts from the TSO.
         long minCommitTs =
             prewriteAsync("bob", "b/ahead/" + rpc.getKey(), db.timestamp(), 0, List.of());
         assertThat(minCommitTs).as(rpc.getKey()).isBetween(0L, db.timestamp() + 1);
@@ -439,7 +439,9 @@ class AccessControlTest {
     }
   }
 
-  /** Whether a port refuses the caller by name; the other ports must not have the service. */
+  /**
+   * Whether any port serves the RPC. Asserts that each one that does denies the caller and names it in the error.
+   */
   private static boolean isRefused(String caller, String rpc, Message request) throws Exception {
     boolean refused = false;
     for (String address : List.of(store.address(), pd.clientUrl(), pd.peerUrl())) {

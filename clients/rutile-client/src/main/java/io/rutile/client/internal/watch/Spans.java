@@ -80,7 +80,7 @@ final class Spans {
     return countByResolvedTs.firstKey();
   }
 
-  /** The spans on either side of one. */
+  /** The spans adjacent to the given span. */
   List<Span> neighbors(Span span) {
     return Stream.of(byStart.lowerEntry(span.start), byStart.higherEntry(span.start))
         .filter(Objects::nonNull)

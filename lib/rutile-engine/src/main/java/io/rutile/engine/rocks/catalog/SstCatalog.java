@@ -114,8 +114,7 @@ public final class SstCatalog {
   }
 
   /**
-   * The files above the last level. RocksDB lists files under its mutex, for which every snapshot
-   * waits, so they are listed in pages, which end where the previous call suggests.
+   * The files above the last level. Listing files holds the DB mutex and blocks new snapshots, so this lists them in pages. The page boundaries come from the previous call.
    */
   public List<Sst> upperLevels(ColumnFamilyHandle family) {
     Map<String, Sst> files = new HashMap<>();
@@ -139,8 +138,7 @@ public final class SstCatalog {
   }
 
   /**
-   * A summary whose compression ratio is typical of the file's part of [start, end). It is that of
-   * the whole file, unless the file holds data that compresses very differently.
+   * Returns a summary with the file's estimated compression ratio within [start, end). This is the whole file's summary unless compression varies widely within the file.
    */
   public SstSummary typical(Sst file, byte[] start, byte[] end) {
     SstSummary whole = summary(file.name());
@@ -150,7 +148,7 @@ public final class SstCatalog {
       return whole;
     }
     byte[] upper = Bytes.smallerEnd(end, Bytes.next(file.largest()));
-    // If the samples disagree, only the file's mean indicates which prevails.
+    // Clamp the file's mean ratio to the range of the samples.
     List<SstSummary> samples = new ArrayList<>(sample(file, start, upper));
     samples.sort(Comparator.comparingDouble(SstSummary::compression));
     if (samples.isEmpty()) {
@@ -230,7 +228,9 @@ public final class SstCatalog {
         file.getNumDeletions());
   }
 
-  /** RocksJava's {@code getPropertiesOfTablesInRange} returns an object of the wrong class. */
+  /**
+   * Opens the file directly, because RocksJava's {@code getPropertiesOfTablesInRange} returns an object of the wrong class.
+   */
   private <T> @Nullable T read(String name, FileRead<T> read) {
     try (Options options = readerOptions.get();
         SstFileReader reader = new SstFileReader(options)) {
