@@ -43,7 +43,7 @@ class BadInputTest {
     return new SimCluster(51, stores, RaftstoreConfig.defaults(), directory);
   }
 
-  private static RegionHeartbeatRequest where(SimCluster cluster, String key) {
+  private static RegionHeartbeatRequest locateRegion(SimCluster cluster, String key) {
     RegionHeartbeatRequest found = cluster.pd().locate(SimClient.bytes(key));
     assertThat(found).isNotNull();
     return found;
@@ -67,7 +67,7 @@ class BadInputTest {
       for (int i = 0; i < 20; i++) {
         client.put("key-" + i, "value");
       }
-      long region = where(cluster, "key-1").getRegion().getId();
+      long region = locateRegion(cluster, "key-1").getRegion().getId();
       cluster.stop(0);
       RaftLog log = cluster.log(0);
       RaftLogBatch lost = log.newBatch();
@@ -94,19 +94,19 @@ class BadInputTest {
       cluster
           .pd()
           .order(
-              where(cluster, "a").getRegion().getId(),
+              locateRegion(cluster, "a").getRegion().getId(),
               RegionHeartbeatResponse.newBuilder()
                   .setChangePeer(
                       ChangePeer.newBuilder()
                           .setChangeType(ConfChangeType.AddLearnerNode)
                           .setPeer(learner)));
       cluster.runNanos(30 * SECOND);
-      assertThat(where(cluster, "a").getPendingPeersCount()).isEqualTo(1);
+      assertThat(locateRegion(cluster, "a").getPendingPeersCount()).isEqualTo(1);
       assertThat(cluster.store(1).regions()).isEmpty();
       assertThat(cluster.store(1).failure()).isEmpty();
       cluster.network().corruptSnapshots(false);
       assertThat(
-              cluster.runUntil(() -> where(cluster, "a").getPendingPeersCount() == 0, 60 * SECOND))
+              cluster.runUntil(() -> locateRegion(cluster, "a").getPendingPeersCount() == 0, 60 * SECOND))
           .as("the snapshot comes again")
           .isTrue();
       assertThat(cluster.store(1).regions()).hasSize(1);
@@ -115,11 +115,11 @@ class BadInputTest {
   }
 
   @Test
-  void messagesForRegionsThatAreNotHereChangeNothing() {
+  void messagesForUnknownRegionsAreIgnored() {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region known = where(cluster, "a").getRegion();
+      Region known = locateRegion(cluster, "a").getRegion();
       Store store = cluster.store(0);
       store.onRaftMessage(append(cluster, FOREIGN_REGION, 1, known));
       store.onRaftMessage(append(cluster, FOREIGN_REGION, 99, known));
@@ -135,11 +135,11 @@ class BadInputTest {
   }
 
   @Test
-  void aSnapshotWithoutItsFilesEmptiesNoRegion() {
+  void snapshotWithoutFilesDoesNotClearRegion() {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region known = where(cluster, "a").getRegion();
+      Region known = locateRegion(cluster, "a").getRegion();
       Region newer =
           known.toBuilder()
               .setRegionEpoch(known.getRegionEpoch().toBuilder().setConfVer(9))
@@ -179,11 +179,11 @@ class BadInputTest {
   @EnumSource(
       value = MessageType.class,
       names = {"MsgHup", "MsgBeat", "MsgPropose", "MsgUnreachable", "MsgCheckQuorum"})
-  void messagesOfTypesThatNoPeerSendsChangeNothing(MessageType type) {
+  void localMessageTypesAreIgnored(MessageType type) {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
-      Region known = where(cluster, "a").getRegion();
+      Region known = locateRegion(cluster, "a").getRegion();
       cluster
           .store(0)
           .onRaftMessage(
@@ -199,7 +199,7 @@ class BadInputTest {
   void aBrokenInvariantNamesItsRegion() {
     try (SimCluster cluster = cluster(2)) {
       new SimClient(cluster).put("a", "1");
-      Region known = where(cluster, "a").getRegion();
+      Region known = locateRegion(cluster, "a").getRegion();
       long peer = known.getPeers(0).getId();
       cluster
           .store(0)

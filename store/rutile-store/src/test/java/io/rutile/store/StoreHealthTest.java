@@ -80,7 +80,7 @@ class StoreHealthTest {
     return cluster.pd().storeStats(cluster.storeId(store));
   }
 
-  private void orderTransferTo(int store) {
+  private void transferLeaderTo(int store) {
     ReplicationTest.transferLeader(cluster, regionId, status(store).peer());
   }
 
@@ -99,7 +99,7 @@ class StoreHealthTest {
   }
 
   @Test
-  void aSlowLogOnTheLeaderDelaysNoWriteAndMovesNothing() {
+  void slowLeaderLogDoesNotDelayWritesOrTransferLeadership() {
     start(3);
     long term = status(leader).term();
     cluster.latency(leader).set(Io.LOG, 400 * MILLI);
@@ -164,26 +164,26 @@ class StoreHealthTest {
   }
 
   @Test
-  void oldEntriesForAFollowerAreReadWhileTheLeaderServes() {
+  void leaderKeepsServingWhileFetchingOldEntries() {
     start(
         3,
         RaftstoreConfig.defaults()
             .with("raftstore.entry-cache-bytes", 4_096)
             .with("raftstore.disk-stall-timeout", "0s"));
-    int back = follower(1);
-    cluster.stop(back);
+    int restarted = follower(1);
+    cluster.stop(restarted);
     long missing = status(leader).appliedIndex() + 1;
     for (int i = 0; i < 20; i++) {
       client.put(KEY, "x".repeat(1_000));
     }
     cluster.latency(leader).set(Io.LOG, 8 * SECOND);
-    cluster.start(back);
+    cluster.start(restarted);
     cluster.runNanos(5 * SECOND);
-    assertThat(cluster.log(back).lastIndex(regionId)).as("still being read").isLessThan(missing);
+    assertThat(cluster.log(restarted).lastIndex(regionId)).as("still being read").isLessThan(missing);
     assertThat(client.get(KEY)).hasSize(1_000);
 
     cluster.latency(leader).heal();
-    assertThat(cluster.runUntil(() -> hasCaughtUp(back), 5 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> hasCaughtUp(restarted), 5 * SECOND)).isTrue();
   }
 
   @Test
@@ -237,17 +237,17 @@ class StoreHealthTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"LOG", "DATA", "both"})
-  void aHungDiskMovesTheLeaderAndStrandsNoWrite(String disk) {
+  void hungDiskTransfersLeadershipAndPendingWritesComplete(String disk) {
     start(3);
     if (disk.equals("both")) {
       cluster.latency(leader).freeze();
     } else {
       cluster.latency(leader).set(Io.valueOf(disk), SimLatency.HUNG);
     }
-    CompletableFuture<Applied> caught = client.tryPut(KEY, "caught");
+    CompletableFuture<Applied> inFlight = client.tryPut(KEY, "caught");
 
-    assertThat(cluster.runUntil(() -> hasMoved() && caught.isDone(), 1_500 * MILLI)).isTrue();
-    assertThat(caught).isCompleted();
+    assertThat(cluster.runUntil(() -> hasMoved() && inFlight.isDone(), 1_500 * MILLI)).isTrue();
+    assertThat(inFlight).isCompleted();
     assertThat(client.get(KEY)).isEqualTo("caught");
     cluster.runNanos(SECOND);
     assertThat(stats(leader).getIsBusy()).isTrue();
@@ -260,7 +260,7 @@ class StoreHealthTest {
   }
 
   @Test
-  void aStalledStoreAcknowledgesNoWriteThatAnotherLeaderReplaced() {
+  void stalledStoreDoesNotAcknowledgeOverwrittenProposal() {
     start(3, RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "0s"));
     cluster.latency(leader).set(Io.DATA, SimLatency.HUNG);
     CompletableFuture<Applied> committed = client.tryPut(KEY, "committed");
@@ -279,7 +279,7 @@ class StoreHealthTest {
   }
 
   @Test
-  void aStoreWhoseLoopsWaitForTheDiskStandsDown() {
+  void leaderStepsDownWhenStoreLoopsBlockOnDisk() {
     start(3, RaftstoreConfig.defaults().with("raftstore.store-io-pool-size", 0));
     cluster.latency(leader).freeze();
     client.tryPut(KEY, "caught");
@@ -306,10 +306,10 @@ class StoreHealthTest {
   }
 
   @Test
-  void syncsThatCompactionDelaysMoveNothing() {
+  void syncsDelayedByCompactionDoNotTransferLeadership() {
     start(3);
     cluster.latency(leader).set(Io.DATA_SYNC, 3 * SECOND);
-    assertStays(() -> writeFor(30 * SECOND));
+    assertLeaderUnchanged(() -> writeFor(30 * SECOND));
   }
 
   @ParameterizedTest
@@ -318,7 +318,7 @@ class StoreHealthTest {
     start(stores);
     cluster.latency(leader).set(Io.LOG, SimLatency.HUNG);
     cluster.latency(follower(1)).set(Io.LOG, SimLatency.HUNG);
-    assertStaysThroughHang();
+    assertLeaderUnchangedDuringHang();
   }
 
   @ParameterizedTest
@@ -328,20 +328,20 @@ class StoreHealthTest {
     for (int store = 0; store < cluster.size(); store++) {
       cluster.latency(store).set(io, SimLatency.HUNG);
     }
-    assertStaysThroughHang();
+    assertLeaderUnchangedDuringHang();
   }
 
-  private void assertStaysThroughHang() {
-    assertStays(() -> {
-      CompletableFuture<Applied> caught = client.tryPut(KEY, "caught");
+  private void assertLeaderUnchangedDuringHang() {
+    assertLeaderUnchanged(() -> {
+      CompletableFuture<Applied> inFlight = client.tryPut(KEY, "caught");
       cluster.runNanos(20 * SECOND);
       IntStream.range(0, cluster.size()).forEach(store -> cluster.latency(store).heal());
       cluster.runNanos(5 * SECOND);
-      assertThat(caught).isCompleted();
+      assertThat(inFlight).isCompleted();
     });
   }
 
-  private void assertStays(Runnable scenario) {
+  private void assertLeaderUnchanged(Runnable scenario) {
     long term = status(leader).term();
     scenario.run();
     assertThat(leaderNow()).isEqualTo(leader);
@@ -349,46 +349,46 @@ class StoreHealthTest {
   }
 
   @Test
-  void aStallTimeoutOfZeroMovesNothing() {
+  void zeroStallTimeoutDisablesLeaderTransfer() {
     start(3, RaftstoreConfig.defaults().with("raftstore.disk-stall-timeout", "0s"));
     cluster.latency(leader).freeze();
-    assertStaysThroughHang();
+    assertLeaderUnchangedDuringHang();
   }
 
   @Test
   void aFollowerWhoseDiskHangsUnnoticedIsNotMadeLeader() {
     start(3);
     cluster.latency(follower(1)).set(Io.LOG, SimLatency.HUNG);
-    assertStays(() -> {
-      orderTransferTo(follower(1));
+    assertLeaderUnchanged(() -> {
+      transferLeaderTo(follower(1));
       cluster.runNanos(100 * MILLI);
       assertThat(nanosToPut("1")).isLessThan(20 * MILLI);
     });
   }
 
   @Test
-  void aStoreWithoutPdGivesUpItsLeadersAndTakesNone() {
+  void storeCutOffFromPdEvictsLeadersAndRejectsTransfers() {
     start(3);
     cluster.cutFromPd(leader);
     assertThat(cluster.runUntil(this::hasMoved, 6 * SECOND)).isTrue();
 
     int cut = leader;
     leader = leaderNow();
-    assertStays(() -> {
-      orderTransferTo(cut);
+    assertLeaderUnchanged(() -> {
+      transferLeaderTo(cut);
       cluster.runNanos(SECOND);
     });
 
     cluster.reconnectToPd(cut);
     cluster.runNanos(5 * SECOND);
-    orderTransferTo(cut);
+    transferLeaderTo(cut);
     assertThat(cluster.runUntil(() -> leaderNow() == cut, SECOND)).isTrue();
   }
 
   @Test
-  void anOutageOfPdItselfMovesNothing() {
+  void pdOutageDoesNotTransferLeadership() {
     start(3);
-    assertStays(() -> {
+    assertLeaderUnchanged(() -> {
       IntStream.range(0, cluster.size()).forEach(cluster::cutFromPd);
       writeFor(20 * SECOND);
       for (int nth : new int[] {1, 2, 0}) {
@@ -399,7 +399,7 @@ class StoreHealthTest {
   }
 
   @Test
-  void aHungDiskOutweighsMissingPd() {
+  void hungDiskTransfersLeadershipDuringPdOutage() {
     start(3);
     IntStream.range(0, cluster.size()).forEach(cluster::cutFromPd);
     cluster.runNanos(10 * SECOND);
@@ -411,39 +411,39 @@ class StoreHealthTest {
   @Test
   void aRestartedStoreIsBusyAndTakesNoLeadersUntilItIsWarm() {
     start(3);
-    int back = follower(1);
-    cluster.stop(back);
+    int restarted = follower(1);
+    cluster.stop(restarted);
     writeFor(2 * SECOND);
-    cluster.start(back);
-    assertStays(() -> {
+    cluster.start(restarted);
+    assertLeaderUnchanged(() -> {
       writeFor(8 * SECOND);
-      orderTransferTo(back);
+      transferLeaderTo(restarted);
       writeFor(SECOND);
     });
-    assertThat(stats(back).getIsBusy()).isTrue();
+    assertThat(stats(restarted).getIsBusy()).isTrue();
 
     writeFor(3 * SECOND);
-    assertThat(stats(back).getIsBusy()).isFalse();
-    orderTransferTo(back);
-    assertThat(cluster.runUntil(() -> leaderNow() == back, SECOND)).isTrue();
+    assertThat(stats(restarted).getIsBusy()).isFalse();
+    transferLeaderTo(restarted);
+    assertThat(cluster.runUntil(() -> leaderNow() == restarted, SECOND)).isTrue();
   }
 
   @Test
   void aRestartedStoreIsBusyUntilItHasCaughtUp() {
     start(3, RaftstoreConfig.defaults().with("raftstore.disk-stall-timeout", "0s"));
-    int back = follower(1);
-    cluster.stop(back);
+    int restarted = follower(1);
+    cluster.stop(restarted);
     for (int i = 0; i < 300; i++) {
       client.put(KEY, "v" + i);
     }
-    cluster.start(back);
-    cluster.latency(back).set(Io.DATA, SimLatency.HUNG);
+    cluster.start(restarted);
+    cluster.latency(restarted).set(Io.DATA, SimLatency.HUNG);
     writeFor(15 * SECOND);
-    assertThat(stats(back).getIsBusy()).isTrue();
+    assertThat(stats(restarted).getIsBusy()).isTrue();
 
-    cluster.latency(back).heal();
-    assertThat(cluster.runUntil(() -> !stats(back).getIsBusy(), 2 * SECOND)).isTrue();
-    assertThat(status(back).appliedIndex()).isGreaterThan(300);
+    cluster.latency(restarted).heal();
+    assertThat(cluster.runUntil(() -> !stats(restarted).getIsBusy(), 2 * SECOND)).isTrue();
+    assertThat(status(restarted).appliedIndex()).isGreaterThan(300);
   }
 
   @Test

@@ -70,7 +70,7 @@ final class RecoverProgress {
   }
 
   /** From 0 to 1. */
-  double share() {
+  double fraction() {
     return complete ? 1 : total == 0 ? 0 : Math.min(1.0, (double) recovered / (total + 1));
   }
 }

@@ -220,7 +220,7 @@ public final class ReplicationMode {
       if (on && state.state() == DRAutoSyncState.SYNC_RECOVER) {
         dr.put("total_regions", progress.total());
         dr.put("synced_regions", progress.recovered());
-        dr.put("recover_progress", progress.share());
+        dr.put("recover_progress", progress.fraction());
       }
       Map<String, Object> json = new LinkedHashMap<>();
       json.put("mode", config.replicationMode());

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Draws a {@link ClusterLife} as SVG: a panel for each measure, with a point for each simulated
+ * Draws a {@link ClusterLifecycleSim} as SVG: a panel for each measure, with a point for each simulated
  * minute.
  */
 final class LifeChart {

@@ -83,7 +83,7 @@ public final class BackupVerifier {
         digest.update(buffer, 0, read);
       }
     } catch (IOException e) {
-      throw StorageException.broken(file.getName(), e);
+      throw StorageException.readFailed(file.getName(), e);
     }
     return ByteString.copyFrom(digest.digest());
   }

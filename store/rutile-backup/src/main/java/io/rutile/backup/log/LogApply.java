@@ -76,7 +76,7 @@ public final class LogApply {
       for (int i = 0; i < metas.size(); i++) {
         KVMeta meta = metas.get(i);
         RewriteRule rule = i < rules.size() ? rules.get(i) : RewriteRule.getDefaultInstance();
-        new LogFrame(storage, meta, request, sealer).forEach(event -> take(event, meta, rule));
+        new LogFileReader(storage, meta, request, sealer).forEach(event -> take(event, meta, rule));
       }
       flush();
       while (!inFlight.isEmpty()) {

@@ -190,7 +190,7 @@ public final class LogArchive {
    */
   public void read(LogFile file, CipherInfo key, Consumer<LogEvent> visitor) {
     ApplyRequest keys = ApplyRequest.newBuilder().setCipherInfo(key).build();
-    new LogFrame(storage, file.toMeta().build(), keys, new SealedKeys()).forEach(visitor);
+    new LogFileReader(storage, file.toMeta().build(), keys, new SealedKeys()).forEach(visitor);
   }
 
   private static List<LogFile> select(

@@ -160,7 +160,7 @@ final class LogFlush {
       new LogEvent(change.key(), change.value()).write(plain);
     }
     DataFileInfo.Builder file = DataFileInfo.newBuilder();
-    byte[] packed = cipher.encrypt(LogFrame.compress(plain.array()), file);
+    byte[] packed = cipher.encrypt(LogFileReader.compress(plain.array()), file);
     objectFiles.add(
         file.setSha256(ByteString.copyFrom(Sha256.of(plain.array())))
             .setNumberOfEntries(changes.size())

@@ -89,7 +89,7 @@ public final class StorageException extends RutileException {
   }
 
   /** A read that failed partway through an object. */
-  public static StorageException broken(String name, Throwable cause) {
+  public static StorageException readFailed(String name, Throwable cause) {
     return transientFailure("failed to get object " + name + ": " + cause.getMessage(), cause);
   }
 

@@ -25,7 +25,7 @@ import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.ExecType;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.request.Dispatcher;
-import io.rutile.txn.storage.FurtherRegions;
+import io.rutile.txn.storage.ExtraRegions;
 import io.rutile.txn.storage.TxnStorage;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class Coprocessor {
   private static final int CHECKSUM = 105;
 
   private final TxnStorage storage;
-  private final FurtherRegions further;
+  private final ExtraRegions extraRegions;
   private final Clock clock;
   private final Randoms randoms;
   private final Settings settings;
@@ -70,7 +70,7 @@ public final class Coprocessor {
    */
   public Coprocessor(TxnStorage storage, Clock clock, Randoms randoms, Settings settings) {
     this.storage = storage;
-    this.further = storage.furtherRegions();
+    this.extraRegions = storage.extraRegions();
     this.clock = clock;
     this.randoms = randoms;
     this.settings = settings;
@@ -118,7 +118,7 @@ public final class Coprocessor {
     List<KeyRange> ranges = Lists.map(request.getRangesList(), TableRanges::fromProto);
     long startTs = request.getStartTs() == 0 ? fallbackTs : request.getStartTs();
     return storage.query(
-        new RegionRead(request, startTs, ranges, work.apply(ranges), further, clock, settings));
+        new RegionRead(request, startTs, ranges, work.apply(ranges), extraRegions, clock, settings));
   }
 
   private Work query(Plan plan, Request request, List<KeyRange> ranges) {

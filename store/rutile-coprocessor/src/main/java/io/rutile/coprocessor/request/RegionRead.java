@@ -26,7 +26,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
-import io.rutile.txn.storage.FurtherRegions;
+import io.rutile.txn.storage.ExtraRegions;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +45,7 @@ final class RegionRead implements ReadCommand<Response> {
   private final List<KeyRange> ranges;
   private final ReadSpec spec;
   private final Work work;
-  private final FurtherRegions further;
+  private final ExtraRegions extraRegions;
   private final Clock clock;
   private final long deadlineNanos;
 
@@ -54,7 +54,7 @@ final class RegionRead implements ReadCommand<Response> {
       long startTs,
       List<KeyRange> ranges,
       Work work,
-      FurtherRegions further,
+      ExtraRegions extraRegions,
       Clock clock,
       Coprocessor.Settings settings) {
     this.request = request;
@@ -63,7 +63,7 @@ final class RegionRead implements ReadCommand<Response> {
     this.ranges = Lists.map(ranges, RegionRead::encode);
     this.spec = ReadSpec.of(startTs, context, false);
     this.work = work;
-    this.further = further;
+    this.extraRegions = extraRegions;
     this.clock = clock;
     long timeoutMillis = context.getMaxExecutionDurationMs();
     this.deadlineNanos =
@@ -151,7 +151,7 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   private Response.Builder attempt(ReadEnv env, Checkpoint checkpoint) {
-    try (SnapshotRows rows = new SnapshotRows(env, context, spec, further)) {
+    try (SnapshotRows rows = new SnapshotRows(env, context, spec, extraRegions)) {
       return work.reading().run(rows, checkpoint);
     }
   }

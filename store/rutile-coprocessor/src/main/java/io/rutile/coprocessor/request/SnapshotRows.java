@@ -11,7 +11,7 @@ import io.rutile.txn.command.ReadEnv;
 import io.rutile.txn.mvcc.BlockScanner;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.scan.RowBlocks;
-import io.rutile.txn.storage.FurtherRegions;
+import io.rutile.txn.storage.ExtraRegions;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   private final ReadEnv env;
   private final Context context;
   private final ReadSpec spec;
-  private final FurtherRegions further;
+  private final ExtraRegions extraRegions;
   private final List<BlockScanner> scanners = new ArrayList<>();
   private final List<RegionPlace> places = new ArrayList<>();
 
@@ -39,11 +39,11 @@ final class SnapshotRows implements RowStore, AutoCloseable {
    */
   private @Nullable KeyRange refused;
 
-  SnapshotRows(ReadEnv env, Context context, ReadSpec spec, FurtherRegions further) {
+  SnapshotRows(ReadEnv env, Context context, ReadSpec spec, ExtraRegions extraRegions) {
     this.env = env;
     this.context = context;
     this.spec = spec;
-    this.further = further;
+    this.extraRegions = extraRegions;
   }
 
   @Override
@@ -76,7 +76,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
       return null;
     }
     KeyRange keys = new KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
-    FurtherRegions.Answer answer = further.open(context, spec, encodedKey, keys);
+    ExtraRegions.Answer answer = extraRegions.open(context, spec, encodedKey, keys);
     RegionSnapshot snapshot = answer.snapshot();
     if (snapshot == null) {
       refused = answer.keys();

@@ -54,14 +54,14 @@ final class CatchUpPolling implements AutoCloseable {
     this.clock = clock;
     this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
     StoreAddresses addresses = member.addresses();
-    var calls = new GrpcLeaderChecks(wire.channels(), addresses);
+    var calls = new GrpcCheckLeaderClient(wire.channels(), addresses);
     var ping = CheckLeaderRequest.getDefaultInstance();
     // The address is looked up first, so that an outage of PD does not count as one of the store.
     LongFunction<CompletionStage<Boolean>> probe =
         id ->
             addresses
                 .of(id)
-                .thenCompose(_ -> calls.ask(id, ping).handle((_, failure) -> failure == null));
+                .thenCompose(_ -> calls.checkLeader(id, ping).handle((_, failure) -> failure == null));
     this.newCheck = () -> new CatchUpCheck(store, clock, probe);
     this.check = newCheck.get();
     this.thread = Thread.ofPlatform().daemon().name("catch-up").start(this::run);

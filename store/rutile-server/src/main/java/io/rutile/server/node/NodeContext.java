@@ -54,6 +54,6 @@ record NodeContext(
 
   @Override
   public void close() {
-    Opening.closeAll(started);
+    StartupTask.closeAll(started);
   }
 }

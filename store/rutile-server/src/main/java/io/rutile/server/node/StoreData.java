@@ -58,8 +58,8 @@ record StoreData(
     TikvConfig config = live.current();
     SpaceReserve.free(directory);
     FileKeys keys = FileEncryption.prepare(config, clock);
-    Opening<Optional<SegmentRaftLog>> replay =
-        new Opening<>("open-raft-log", logOwner -> openExistingLog(config, keys, logOwner));
+    StartupTask<Optional<SegmentRaftLog>> replay =
+        new StartupTask<>("open-raft-log", logOwner -> openExistingLog(config, keys, logOwner));
     owner.accept(replay);
     VersionFilter filter = new VersionFilter();
     Map<Cf, CompactionFilter> filters =

@@ -142,7 +142,7 @@ record StoreLayers(
             store,
             storage,
             pd::tso,
-            new GrpcLeaderChecks(wire.channels(), member.addresses()),
+            new GrpcCheckLeaderClient(wire.channels(), member.addresses()),
             least -> pd.reportMinResolvedTs(store.storeId(), least),
             new FeedFollowers(movement.feeds(), movement.log(), context.live(), context.clock()),
             pools.create("resolved-ts", 1, Integer.MAX_VALUE),

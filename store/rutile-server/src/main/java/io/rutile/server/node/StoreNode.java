@@ -59,11 +59,11 @@ public final class StoreNode implements AutoCloseable {
     StorePorts opened = new StorePorts(context, wire, pdMetadata);
     this.ports = opened;
 
-    Opening.Step<StoreData> recover =
+    StartupTask.Step<StoreData> recover =
         owner ->
             opened.reportJoined(
                 StoreData.open(directory, live, metrics, clock, pdMetadata.time(), owner));
-    Opening<StoreData> recovery = context.opened(new Opening<>("open-data", recover));
+    StartupTask<StoreData> recovery = context.opened(new StartupTask<>("open-data", recover));
     List<String> endpoints = config.pd().endpoints();
     PdClient pd =
         context.opened(

@@ -37,7 +37,7 @@ final class AdvanceRound {
   private final long ownStore;
   private final long timestamp;
   private final ReadProgress progress;
-  private final LeaderChecks checks;
+  private final CheckLeaderClient checks;
   private final ObjLongConsumer<Region> onResolved;
   private final Runnable done;
   private final Map<Long, LedRegion> open = new HashMap<>();
@@ -58,7 +58,7 @@ final class AdvanceRound {
       long timestamp,
       List<LedRegion> regions,
       ReadProgress progress,
-      LeaderChecks checks,
+      CheckLeaderClient checks,
       ObjLongConsumer<Region> onResolved,
       Runnable done) {
     this.ownStore = ownStore;
@@ -99,7 +99,7 @@ final class AdvanceRound {
     }
     requests.forEach((store, request) -> {
       CompletionStage<CheckLeaderResponse> answer =
-          checks.ask(store, request.setTs(timestamp).build());
+          checks.checkLeader(store, request.setTs(timestamp).build());
       Async.whenComplete(answer, (response, failure) -> onAnswer(store, response));
     });
     endIfDecided();
@@ -177,7 +177,7 @@ final class AdvanceRound {
       CheckLeaderRequest announcement =
           CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build();
       // If this is lost, the next round supersedes it.
-      Async.whenComplete(checks.ask(store, announcement), (_, _) -> {});
+      Async.whenComplete(checks.checkLeader(store, announcement), (_, _) -> {});
     });
   }
 }

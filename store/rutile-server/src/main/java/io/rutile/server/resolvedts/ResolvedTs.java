@@ -89,7 +89,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       Store store,
       TxnStorage storage,
       Supplier<CompletionStage<Long>> oracle,
-      LeaderChecks checks,
+      CheckLeaderClient checks,
       LongConsumer reportMin,
       Followers followers,
       TaskPool worker,
@@ -279,10 +279,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /** A response can list all regions of the store, which is too much work for an event loop. */
-  private static LeaderChecks answeringOnWorker(Parts deps) {
+  private static CheckLeaderClient answeringOnWorker(Parts deps) {
     return (store, request) ->
         deps.checks()
-            .ask(store, request)
+            .checkLeader(store, request)
             .whenCompleteAsync((_, _) -> {}, task -> deps.worker().resume(Priority.NORMAL, task));
   }
 

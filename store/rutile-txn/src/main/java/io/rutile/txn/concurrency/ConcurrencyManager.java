@@ -94,7 +94,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   /** Sets the callback that queries the TSO when a request's timestamp is above the limit. */
-  public void onDoubtfulTimestamp(Runnable callback) {
+  public void onTimestampAboveLimit(Runnable callback) {
     limit.onDoubt(callback);
   }
 

@@ -47,7 +47,7 @@ final class CompareAndSwap extends RawWork<RawCASResponse> {
     }
     WriteResult.Builder<RawCASResponse> result = WriteResult.builder();
     if (expected) {
-      result.modifies(modifies(settings.writeSeconds()));
+      result.modifies(modifies(settings.ttlStartSeconds()));
     }
     return result.build(response.build());
   }

@@ -289,7 +289,7 @@ public final class RawService {
     if (busy != null) {
       return CompletableFuture.completedFuture(request.regionErrors().apply(busy.error()));
     }
-    long now = settings.writeSeconds();
+    long now = settings.ttlStartSeconds();
     List<Modify> modifies = new ArrayList<>(request.changes().size());
     for (RawChange change : request.changes()) {
       modifies.add(RawWork.encode(format, request.cf(), change, now, 0));

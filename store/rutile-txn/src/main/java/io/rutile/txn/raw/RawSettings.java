@@ -23,7 +23,7 @@ record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock 
   /**
    * The start time of a new entry's TTL, in Unix seconds.
    */
-  long writeSeconds() {
+  long ttlStartSeconds() {
     return TimeUnit.MILLISECONDS.toSeconds(TtlClock.startMillis(clock));
   }
 

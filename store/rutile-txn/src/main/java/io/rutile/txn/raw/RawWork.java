@@ -146,7 +146,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
     public WriteResult<R> process(
         RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory) {
       return WriteResult.<R>builder()
-          .modifies(modifies(settings.writeSeconds()))
+          .modifies(modifies(settings.ttlStartSeconds()))
           .build(request().success());
     }
   }

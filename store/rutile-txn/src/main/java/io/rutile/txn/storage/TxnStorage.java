@@ -214,7 +214,7 @@ public final class TxnStorage implements AutoCloseable {
   /** Starts the layer's threads and the periodic refresh of the max_ts limit. */
   public static TxnStorage start(StorageOptions options) {
     TxnStorage storage = new TxnStorage(options);
-    storage.concurrency.onDoubtfulTimestamp(storage::sampleTso);
+    storage.concurrency.onTimestampAboveLimit(storage::sampleTso);
     storage.syncMaxTsLimit();
     return storage;
   }
@@ -268,15 +268,15 @@ public final class TxnStorage implements AutoCloseable {
   /**
    * Starts GC. Call at most once.
    *
-   * @param led the regions that this store leads
-   * @param local the regions that have a peer on this store
+   * @param leaderRegions the regions that this store leads
+   * @param localRegions the regions that have a peer on this store
    * @param filter the compaction filter that the engine was opened with
    * @param restoring whether a restore is running, which pauses GC
    * @return the worker, for changing its settings; it is closed with this layer
    */
   public GcWorker startGc(
-      RawCollector.LedRegions led,
-      LocalRegions local,
+      RawCollector.LedRegions leaderRegions,
+      LocalRegions localRegions,
       SafePoints.Source safePoints,
       VersionFilter filter,
       GcSettings settings,
@@ -285,7 +285,7 @@ public final class TxnStorage implements AutoCloseable {
         new GcWorker(
             new GcWorker.Parts(
                 retention.watching(safePoints),
-                local,
+                localRegions,
                 options.engine(),
                 filter,
                 new GcThreads(gcPool, groups.quota().pacing(gcPool), gcWorker),
@@ -300,7 +300,7 @@ public final class TxnStorage implements AutoCloseable {
     started.start(
         options.settings().apiVersion() == APIVersion.V2
             ? new RawCollector(
-                started.runtime(), options.raftKv(), led.withRawKeys(), new RawVersionSweep())
+                started.runtime(), options.raftKv(), leaderRegions.withRawKeys(), new RawVersionSweep())
             : GcJob.NONE);
     return started;
   }
@@ -312,13 +312,13 @@ public final class TxnStorage implements AutoCloseable {
    */
   public void startRawExpiry(
       GcWorker worker,
-      RawCollector.LedRegions led,
+      RawCollector.LedRegions leaderRegions,
       SafePoints.Source barriers,
       Supplier<Duration> maxPause) {
     var limits =
         new RawExpiry.Limits(
             barriers, () -> options.oracle().allocate(1).thenApply(this::resolveRaw), maxPause);
-    worker.addJob(new RawExpiry(worker.runtime(), options.raftKv(), led.withRawKeys(), limits));
+    worker.addJob(new RawExpiry(worker.runtime(), options.raftKv(), leaderRegions.withRawKeys(), limits));
   }
 
   public RawKv raw() {
@@ -326,8 +326,8 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /** See {@link RawService#resolve}. */
-  public long resolveRaw(long wanted) {
-    return rawService.resolve(wanted);
+  public long resolveRaw(long targetTs) {
+    return rawService.resolve(targetTs);
   }
 
   public TxnKv txn() {
@@ -358,8 +358,8 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /** Gives a query access to other regions on this store. */
-  public FurtherRegions furtherRegions() {
-    return new FurtherRegions(options.raftKv(), concurrency);
+  public ExtraRegions extraRegions() {
+    return new ExtraRegions(options.raftKv(), concurrency);
   }
 
   /** Memory locks and max_ts, for the replication hooks and coprocessor reads. */
@@ -523,9 +523,9 @@ public final class TxnStorage implements AutoCloseable {
     closed = true;
     nextSync.cancel();
     nextEnginePoll.cancel();
-    GcWorker collecting = gc;
-    if (collecting != null) {
-      collecting.close();
+    GcWorker worker = gc;
+    if (worker != null) {
+      worker.close();
     }
     TtlChecker checker = ttl;
     if (checker != null) {

@@ -62,7 +62,7 @@ class ConcurrencyManagerTest {
   void timestampsAfterATsoClockJumpPassOnceItIsSampled() {
     manager.beginTsoSample().accept(TimeStamp.compose(1_000_000, 0));
     AtomicInteger samples = new AtomicInteger();
-    manager.onDoubtfulTimestamp(samples::incrementAndGet);
+    manager.onTimestampAboveLimit(samples::incrementAndGet);
     long ahead = TimeStamp.compose(9_000_000, 0);
     expectRefusal(ahead, false, "against PD's TSO");
     assertThat(samples).hasValue(1);

@@ -77,7 +77,7 @@ class RestoreOverDeletionTest {
   }
 
   @Test
-  void aRecordWhoseTombstoneIsOutsideTheCompactionHidesNothing() {
+  void keepsOlderVersionWhenNewerOnesTombstoneIsOutsideCompaction() {
     write(1, 10);
     enableGc();
     Run compaction = filter.begin();

@@ -41,7 +41,7 @@ class BackupCleanupTest {
 
   private static void put(OneNode cluster) {
     long unused =
-        OneNode.patiently(() -> {
+        OneNode.withRetries(() -> {
           Transaction transaction = cluster.db().begin();
           transaction.put(Bytes.of(ROW), Bytes.of(ROW));
           return transaction.commit();

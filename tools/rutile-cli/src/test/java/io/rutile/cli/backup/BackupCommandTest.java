@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -56,7 +56,7 @@ class BackupCommandTest {
                 "log-backup.min-ts-interval", "200ms"));
     source.splitAtRaw("account-C", "account-M");
     long unused =
-        patiently(() -> {
+        withRetries(() -> {
           Transaction all = source.db().begin();
           for (int i = 0; i < ACCOUNTS; i++) {
             all.put(account(i), balance(START));
@@ -72,7 +72,7 @@ class BackupCommandTest {
 
   private static void change(Consumer<Transaction> change) {
     long unused =
-        patiently(() -> {
+        withRetries(() -> {
           Transaction transaction = source.db().begin();
           change.accept(transaction);
           return transaction.commit();
@@ -95,7 +95,7 @@ class BackupCommandTest {
   private static Map<String, Integer> balances(OneNode cluster, long timestamp) {
     Map<String, Integer> found = new TreeMap<>();
     for (KeyValue pair :
-        patiently(
+        withRetries(
             () -> cluster.db().snapshot(timestamp).scan(Range.prefix(Bytes.of("a"))).toList())) {
       found.put(pair.key().toUtf8(), amount(pair.value()));
     }
@@ -186,8 +186,8 @@ class BackupCommandTest {
         assertThat(restored).hasSize(ACCOUNTS).isEqualTo(balances(source, timestamp));
         assertThat(restored.values().stream().mapToInt(i -> i).sum()).isEqualTo(ACCOUNTS * START);
       }
-      assertThat(patiently(() -> target.db().snapshot(fullTs).get(Bytes.of("closed")))).isPresent();
-      assertThat(patiently(() -> target.db().snapshot(laterTs).get(Bytes.of("closed")))).isEmpty();
+      assertThat(withRetries(() -> target.db().snapshot(fullTs).get(Bytes.of("closed")))).isPresent();
+      assertThat(withRetries(() -> target.db().snapshot(laterTs).get(Bytes.of("closed")))).isEmpty();
       assertThat(PdClient.await(target.pdClient().scanRegions(new byte[0], new byte[0], 0)))
           .as("a region for each part of the backup")
           .hasSizeGreaterThan(1);
@@ -228,14 +228,14 @@ class BackupCommandTest {
     Map<Long, Map<String, Integer>> balancesByTs = new TreeMap<>();
     for (int i = 0; i < 20; i++) {
       transfer(client, random);
-      long now = patiently(client::timestamp);
+      long now = withRetries(client::timestamp);
       balancesByTs.put(now, balances(source, now));
     }
-    long restoreTs = patiently(client::timestamp);
+    long restoreTs = withRetries(client::timestamp);
     for (int i = 0; i < 20; i++) {
       transfer(client, random);
     }
-    long last = patiently(client::timestamp);
+    long last = withRetries(client::timestamp);
     await()
         .atMost(Duration.ofMinutes(5))
         .until(() -> timestampOf(run(source, "log-backup", "status")) >= last);

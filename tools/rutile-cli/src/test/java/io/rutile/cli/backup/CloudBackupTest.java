@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -106,7 +106,7 @@ class CloudBackupTest {
   }
 
   private static long write(OneNode cluster, String value) {
-    return patiently(() -> {
+    return withRetries(() -> {
       try (Transaction txn = cluster.db().begin()) {
         for (int i = 0; i < 100; i++) {
           txn.put(Bytes.of("key-" + i), Bytes.of(value.repeat(i + 1)));
@@ -117,6 +117,6 @@ class CloudBackupTest {
   }
 
   private static List<KeyValue> contents(OneNode cluster) {
-    return patiently(() -> cluster.db().snapshot().scan(Range.all()).toList());
+    return withRetries(() -> cluster.db().snapshot().scan(Range.all()).toList());
   }
 }

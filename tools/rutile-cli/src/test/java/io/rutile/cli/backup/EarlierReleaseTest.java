@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.cli.CommandRun;
@@ -46,7 +46,7 @@ class EarlierReleaseTest {
     byte[] checkpoint =
         Files.readAllBytes(directory.resolve("log/v1/global_checkpoint/central_global.ts"));
     long wanted = Long.reverseBytes(ByteBuffer.wrap(checkpoint).getLong()) + 1;
-    if (patiently(cluster.db()::timestamp) < wanted) {
+    if (withRetries(cluster.db()::timestamp) < wanted) {
       try (PdHttp pd = new PdHttp(cluster.endpoint(), null)) {
         pd.post(
             "/pd/api/v1/admin/reset-ts",
@@ -72,7 +72,7 @@ class EarlierReleaseTest {
       assertThat(run.err()).isEmpty();
       assertThat(run.out()).contains("the log changed 2 keys", "3 keys are restored");
       Rutile client = target.db();
-      List<KeyValue> pairs = patiently(() -> client.snapshot().scan(Range.all()).toList());
+      List<KeyValue> pairs = withRetries(() -> client.snapshot().scan(Range.all()).toList());
       assertThat(pairs)
           .map(pair -> pair.key().concat(pair.value()).toUtf8())
           .containsExactly("a2", "d" + "y".repeat(300), "n9");

@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,7 +32,7 @@ class InterruptionTest {
 
   private static void put(OneNode cluster, String key, String value) {
     long unused =
-        patiently(() -> {
+        withRetries(() -> {
           Transaction transaction = cluster.db().begin();
           transaction.put(Bytes.of(key), Bytes.of(value));
           return transaction.commit();
@@ -40,7 +40,7 @@ class InterruptionTest {
   }
 
   private static String get(OneNode cluster, String key) {
-    return patiently(() -> cluster.db().snapshot().get(Bytes.of(key))).orElseThrow().toUtf8();
+    return withRetries(() -> cluster.db().snapshot().get(Bytes.of(key))).orElseThrow().toUtf8();
   }
 
   private static CommandRun run(OneNode cluster, String command, Object... arguments) {

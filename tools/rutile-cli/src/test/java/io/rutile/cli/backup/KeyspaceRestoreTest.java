@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -77,7 +77,7 @@ class KeyspaceRestoreTest {
   private static void writeOwner(OneNode cluster, String keyspace) {
     try (Rutile db = connect(cluster, keyspace)) {
       long unused =
-          patiently(() -> {
+          withRetries(() -> {
             Transaction transaction = db.begin();
             transaction.put(Bytes.of("owner"), Bytes.of(keyspace));
             return transaction.commit();
@@ -95,7 +95,7 @@ class KeyspaceRestoreTest {
   }
 
   private static List<String> keyspaces(OneNode cluster) {
-    return patiently(() -> new PdTaskBoard(cluster.pdClient()).keyspaces()).stream()
+    return withRetries(() -> new PdTaskBoard(cluster.pdClient()).keyspaces()).stream()
         .map(keyspace -> keyspace.getId() + " " + keyspace.getName())
         .toList();
   }
@@ -142,7 +142,7 @@ class KeyspaceRestoreTest {
           .contains("does not exist");
       assertThat(create(source, "late", "--id=9").exitCode()).isZero();
       writeOwner(source, "late");
-      long last = patiently(() -> PdClient.await(source.pdClient().tso()));
+      long last = withRetries(() -> PdClient.await(source.pdClient().tso()));
       try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
         await()
             .atMost(Duration.ofMinutes(5))
@@ -171,7 +171,7 @@ class KeyspaceRestoreTest {
           .containsExactly("0 DEFAULT", "1 shop", "2 billing", "3 new", "9 late", "10 next");
       for (String keyspace : List.of("shop", "billing", "late")) {
         try (Rutile db = connect(target, keyspace)) {
-          assertThat(patiently(() -> db.snapshot().get(Bytes.of("owner"))))
+          assertThat(withRetries(() -> db.snapshot().get(Bytes.of("owner"))))
               .contains(Bytes.of(keyspace));
         }
       }

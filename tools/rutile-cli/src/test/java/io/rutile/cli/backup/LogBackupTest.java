@@ -1,7 +1,7 @@
 package io.rutile.cli.backup;
 
 import static io.rutile.base.bytes.Bytes.prefixEnd;
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -88,7 +88,7 @@ class LogBackupTest {
   }
 
   private long put(String key) {
-    return patiently(() -> {
+    return withRetries(() -> {
       Transaction transaction = cluster.db().begin();
       transaction.put(Bytes.of(key), Bytes.of(new byte[300]));
       return transaction.commit();
@@ -97,7 +97,7 @@ class LogBackupTest {
 
   private List<ByteBuffer> metaValues(String prefix) {
     byte[] first = prefix.getBytes(StandardCharsets.UTF_8);
-    return patiently(() -> PdClient.await(cluster.pdClient().metaGet(first, prefixEnd(first))))
+    return withRetries(() -> PdClient.await(cluster.pdClient().metaGet(first, prefixEnd(first))))
         .stream()
         .map(pair -> pair.getValue().asReadOnlyByteBuffer())
         .toList();
@@ -120,12 +120,12 @@ class LogBackupTest {
   void checkpointAdvancesEvenWhenIdle() throws IOException {
     long written = put("a");
     await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= written);
-    long idle = patiently(() -> PdClient.await(cluster.pdClient().tso()));
+    long idle = withRetries(() -> PdClient.await(cluster.pdClient().tso()));
     await().atMost(TIMEOUT).until(() -> globalCheckpoint() >= idle);
     long known = globalCheckpoint();
     byte[] file = Files.readAllBytes(log.resolve("v1/global_checkpoint/central_global.ts"));
     assertThat(Long.reverseBytes(ByteBuffer.wrap(file).getLong()))
-        .isBetween(known, patiently(() -> PdClient.await(cluster.pdClient().tso())));
+        .isBetween(known, withRetries(() -> PdClient.await(cluster.pdClient().tso())));
     assertThat(safePoints()).contains("backup-stream-rutile-");
 
     Iterator<SubscribeFlushEventResponse> flushes =
@@ -157,7 +157,7 @@ class LogBackupTest {
   @Test
   void regionCheckpointRequiresAMatchingEpoch() {
     RegionInfo region =
-        patiently(() -> PdClient.await(cluster.pdClient().getRegion(new byte[0]))).orElseThrow();
+        withRetries(() -> PdClient.await(cluster.pdClient().getRegion(new byte[0]))).orElseThrow();
     long version = region.region().getRegionEpoch().getVersion();
     await()
         .atMost(TIMEOUT)

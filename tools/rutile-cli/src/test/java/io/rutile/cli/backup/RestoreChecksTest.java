@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.testing.OneNode.patiently;
+import static io.rutile.cli.testing.OneNode.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -87,7 +87,7 @@ class RestoreChecksTest {
   /** Null deletes the key. */
   private static void write(OneNode cluster, String key, @Nullable String value) {
     long unused =
-        patiently(() -> {
+        withRetries(() -> {
           Transaction transaction = cluster.db().begin();
           if (value == null) {
             transaction.delete(Bytes.of(key));
@@ -102,7 +102,7 @@ class RestoreChecksTest {
     Rutile client = cluster.db();
     Map<String, String> found = new TreeMap<>();
     for (KeyValue pair :
-        patiently(() -> client.snapshot().scan(Range.prefix(Bytes.of(prefix))).toList())) {
+        withRetries(() -> client.snapshot().scan(Range.prefix(Bytes.of(prefix))).toList())) {
       found.put(pair.key().toUtf8(), pair.value().toUtf8());
     }
     return found;
@@ -236,7 +236,7 @@ class RestoreChecksTest {
     write(source, "cut1", "v");
     Path base = backup("cut", "cut");
     Path beside = backup("uncut", "uncut");
-    long before = patiently(source.db()::timestamp);
+    long before = withRetries(source.db()::timestamp);
     source.destroyRange("cut", "cuu");
 
     assertFails(
@@ -330,14 +330,14 @@ class RestoreChecksTest {
     write(target, "clip1", "v".repeat(300));
     write(target, "clipped", "v");
     write(target, "cliq", "outside");
-    long beforeRestore = patiently(target.db()::timestamp);
+    long beforeRestore = withRetries(target.db()::timestamp);
     assertThat(run(target, "restore", ingested).err()).isEmpty();
     assertEndsOnlyWatchesOnItsKeys(target, beforeRestore, "gap1", "gap2");
-    long last = patiently(target.db()::timestamp);
+    long last = withRetries(target.db()::timestamp);
     awaitCheckpoint(log, last);
     assertThat(run(target, "log-backup", "stop").err()).isEmpty();
     assertFails(run(source, "restore", beforeIngest, "--log", log), "SST ingest");
-    long beforeLog = patiently(source.db()::timestamp);
+    long beforeLog = withRetries(source.db()::timestamp);
     assertRestores(2, run(source, "restore", clipped, "--log", log));
     assertThat(read(source, "cli")).isEqualTo(read(target, "clip"));
     assertEndsOnlyWatchesOnItsKeys(source, beforeLog, "clip1", "clj");
@@ -354,7 +354,7 @@ class RestoreChecksTest {
           new GrpcClusterClient(channels, source.pdClient(), (_, _, _) -> {});
       Region stale = PdClient.await(source.pdClient().scanRegions(key, end, 1)).getFirst().region();
       source.splitAt("route2");
-      long before = patiently(source.db()::timestamp);
+      long before = withRetries(source.db()::timestamp);
       ApplyRequest.Builder request =
           ApplyRequest.newBuilder().setContext(Route.contextOf(stale, stale.getPeers(0)));
       request
@@ -387,8 +387,8 @@ class RestoreChecksTest {
     assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
     assertThat(tryBackup(target, base, "torn").err()).isEmpty();
     // An initial scan after the deletion would widen its gap anyway.
-    awaitCheckpoint(log, patiently(target.db()::timestamp));
-    long start = patiently(target.db()::timestamp);
+    awaitCheckpoint(log, withRetries(target.db()::timestamp));
+    long start = withRetries(target.db()::timestamp);
     ByteString primary = ByteString.copyFromUtf8("torn1");
     PrewriteRequest.Builder prewrite =
         PrewriteRequest.newBuilder()
@@ -402,7 +402,7 @@ class RestoreChecksTest {
                 .send(Bytes.of("torn1"), Rpc.PREWRITE, c -> prewrite.setContext(c).build())
                 .getErrorsList())
         .isEmpty();
-    long committed = patiently(target.db()::timestamp);
+    long committed = withRetries(target.db()::timestamp);
     CommitRequest.Builder commit =
         CommitRequest.newBuilder()
             .setStartVersion(start)
@@ -437,7 +437,7 @@ class RestoreChecksTest {
     Path increment = backup("gc-next", "gc", "--since", full);
     for (OneNode cluster : List.of(source, target)) {
       long unused =
-          patiently(() ->
+          withRetries(() ->
               PdClient.await(
                   cluster.pdClient().tso().thenCompose(cluster.pdClient()::updateGcSafePoint)));
     }

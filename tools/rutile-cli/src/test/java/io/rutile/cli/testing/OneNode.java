@@ -66,9 +66,9 @@ import java.util.stream.Stream;
 
 /** PD and one store in this JVM, on free ports, with clients that connect on first use. */
 public final class OneNode implements AutoCloseable {
-  public static final Duration PATIENCE = Duration.ofSeconds(60);
-  public static final ClientOptions PATIENT =
-      ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(PATIENCE);
+  public static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
+  public static final ClientOptions LONG_TIMEOUT_OPTIONS =
+      ClientOptions.DEFAULT.withConnectTimeout(LONG_TIMEOUT).withTimeout(LONG_TIMEOUT);
 
   /**
    * A new cluster is pre-split at the bounds of the first keyspace's raw and transactional keys.
@@ -113,7 +113,7 @@ public final class OneNode implements AutoCloseable {
   }
 
   /** Retries {@code work} after conflicts, and after timeouts on a busy machine. */
-  public static <T> T patiently(Supplier<T> work) {
+  public static <T> T withRetries(Supplier<T> work) {
     while (true) {
       try {
         return work.get();
@@ -134,7 +134,7 @@ public final class OneNode implements AutoCloseable {
   /** The application client, which closes with the cluster. */
   public synchronized Rutile db() {
     if (db == null) {
-      db = connect(PATIENT);
+      db = connect(LONG_TIMEOUT_OPTIONS);
     }
     return db;
   }
@@ -181,7 +181,7 @@ public final class OneNode implements AutoCloseable {
   /** Sends a transactional request to the region of {@code key}, and retries region errors. */
   public <Q extends MessageLite, A> A send(Bytes key, Rpc<Q, A> rpc, Function<Context, Q> request) {
     Router router = router();
-    return router.send(key.toByteArray(), rpc, request, router.backoff(PATIENCE)).join();
+    return router.send(key.toByteArray(), rpc, request, router.backoff(LONG_TIMEOUT)).join();
   }
 
   /** Sends a request with its existing context, to simulate a delayed message. */
@@ -237,7 +237,7 @@ public final class OneNode implements AutoCloseable {
   }
 
   public long lock(byte[] key, Duration ttl) {
-    long start = patiently(() -> PdClient.await(pdClient().tso()));
+    long start = withRetries(() -> PdClient.await(pdClient().tso()));
     PrewriteResponse response =
         shared()
             .tikv()
@@ -283,7 +283,7 @@ public final class OneNode implements AutoCloseable {
 
   private Context txnContext(byte[] key) {
     Region region =
-        patiently(() -> PdClient.await(pdClient().getRegion(KeyCodec.encode(key))))
+        withRetries(() -> PdClient.await(pdClient().getRegion(KeyCodec.encode(key))))
             .orElseThrow()
             .region();
     return Route.contextOf(region, region.getPeers(0));
@@ -310,9 +310,9 @@ public final class OneNode implements AutoCloseable {
 
     private Client(ChannelOptions options) {
       channels = new ChannelPool(options);
-      pdClient = GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), PATIENCE);
+      pdClient = GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), LONG_TIMEOUT);
       cluster = new Cluster(channels, pdClient, Clock.system());
-      raw = new RawOps(new Router(cluster, Keyspace.RAW_V1), PATIENCE, false);
+      raw = new RawOps(new Router(cluster, Keyspace.RAW_V1), LONG_TIMEOUT, false);
     }
 
     public void put(byte[] key, byte[] value) {
@@ -330,7 +330,7 @@ public final class OneNode implements AutoCloseable {
     /** The store's services, without any retries. */
     public TikvGrpc.TikvBlockingStub tikv() {
       return TikvGrpc.newBlockingStub(channels.channel(store.address()))
-          .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+          .withDeadlineAfter(LONG_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /**

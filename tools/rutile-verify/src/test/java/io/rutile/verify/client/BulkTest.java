@@ -85,13 +85,13 @@ class BulkTest {
   static void start() {
     cluster =
         OneNode.start(directory, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
-    db = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT"));
+    db = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT"));
     try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post(
           "/pd/api/v2/keyspaces",
           Map.of("name", "staging", "config", Map.of("gc_management_type", "keyspace_level")));
     }
-    staging = cluster.connect(OneNode.PATIENT.withKeyspace("staging"));
+    staging = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("staging"));
   }
 
   @AfterAll
@@ -219,7 +219,7 @@ class BulkTest {
   @ValueSource(booleans = {false, true})
   void theCallerMayOccupyTheClientsExecutor(boolean raw) throws Exception {
     ExecutorService only = Executors.newSingleThreadExecutor();
-    try (Rutile own = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT").withExecutor(only))) {
+    try (Rutile own = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT").withExecutor(only))) {
       Bulk bulk = raw ? Bulk.ofRaw(own) : Bulk.of(own);
 
       Future<Long> deleted =
@@ -228,7 +228,7 @@ class BulkTest {
             return bulk.deleteRange(range);
           });
 
-      assertThat(deleted).succeedsWithin(OneNode.PATIENCE).isEqualTo(1L);
+      assertThat(deleted).succeedsWithin(OneNode.LONG_TIMEOUT).isEqualTo(1L);
     } finally {
       only.shutdownNow();
     }
@@ -240,7 +240,7 @@ class BulkTest {
     String id = "rutile-export-renewed";
     GcHold hold =
         new Txns(cluster.router(), null)
-            .snapshot(timestamp, OneNode.PATIENCE)
+            .snapshot(timestamp, OneNode.LONG_TIMEOUT)
             .holdGc(id, Duration.ofSeconds(2))
             .join();
 
@@ -261,7 +261,7 @@ class BulkTest {
     try (Gateway gateway = Gateway.start(config);
         Rutile remote =
             Rutile.connect(
-                "127.0.0.1:" + gateway.port(), OneNode.PATIENT.withKeyspace("staging"))) {
+                "127.0.0.1:" + gateway.port(), OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("staging"))) {
       Bulk.of(remote).importFrom(input(rows));
 
       String exported = exported(Bulk.of(remote).withProgress(_ -> held.addAll(holds(true))));

@@ -1,6 +1,6 @@
 package io.rutile.verify.client;
 
-import static io.rutile.cli.testing.OneNode.PATIENCE;
+import static io.rutile.cli.testing.OneNode.LONG_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -69,7 +69,7 @@ final class ClientHistory implements AutoCloseable {
     seeds = new Random(seed);
     raw = new RawWorkload(apiV2, this::probe);
     ClientOptions listening =
-        OneNode.PATIENT.withListener(
+        OneNode.LONG_TIMEOUT_OPTIONS.withListener(
             new TransactionListener() {
               @Override
               public void onRetry(RutileClientException cause) {
@@ -160,7 +160,7 @@ final class ClientHistory implements AutoCloseable {
   void run(Duration time, Set<String> events) {
     long endNanos = System.nanoTime() + time.toNanos();
     await()
-        .atMost(time.plus(PATIENCE))
+        .atMost(time.plus(LONG_TIMEOUT))
         .untilAsserted(() -> {
           if (!stopping) {
             assertThat(System.nanoTime() - endNanos).isPositive();
@@ -173,7 +173,7 @@ final class ClientHistory implements AutoCloseable {
   void awaitProgress() {
     long sinceNanos = System.nanoTime();
     await()
-        .atMost(PATIENCE)
+        .atMost(LONG_TIMEOUT)
         .until(() -> stopping || txns.commitsBegunAfter(sinceNanos) >= COMMITS_PER_STEP);
   }
 
@@ -181,7 +181,7 @@ final class ClientHistory implements AutoCloseable {
   void check() throws InterruptedException {
     stopping = true;
     for (Thread thread : threads) {
-      assertThat(thread.join(PATIENCE)).as("a call has not returned").isTrue();
+      assertThat(thread.join(LONG_TIMEOUT)).as("a call has not returned").isTrue();
     }
     System.out.println(
         "RESULT client history " + txns.recorded.size() + " transactions " + new TreeMap<>(probes));

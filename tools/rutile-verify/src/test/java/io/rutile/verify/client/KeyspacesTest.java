@@ -39,7 +39,7 @@ class KeyspacesTest {
   static void start() {
     cluster =
         OneNode.start(directory, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
-    db = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT"));
+    db = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT"));
   }
 
   @AfterAll
@@ -56,7 +56,7 @@ class KeyspacesTest {
     try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
     }
-    try (Rutile shop = cluster.connect(OneNode.PATIENT.withKeyspace("shop"))) {
+    try (Rutile shop = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("shop"))) {
       NavigableMap<Bytes, Bytes> raw = ScanChecks.entries(Bytes.EMPTY, random, 60);
       NavigableMap<Bytes, Bytes> transactional = ScanChecks.entries(Bytes.EMPTY, random, 60);
       shop.raw().putAll(raw);
@@ -100,10 +100,10 @@ class KeyspacesTest {
 
   @Test
   void aMissingKeyspaceIsNamed() {
-    assertThatThrownBy(() -> cluster.connect(OneNode.PATIENT.withKeyspace("shpo")))
+    assertThatThrownBy(() -> cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("shpo")))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("\"shpo\"");
-    try (Rutile without = cluster.connect(OneNode.PATIENT)) {
+    try (Rutile without = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS)) {
       assertThatThrownBy(() -> without.raw().put(VALUE, VALUE))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("keyspace");

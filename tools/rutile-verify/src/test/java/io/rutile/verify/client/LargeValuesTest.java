@@ -45,7 +45,7 @@ class LargeValuesTest {
             "storage.enable-ttl", "true",
             "server.grpc-memory-pool-quota", "24MB");
     cluster = OneNode.start(directory, settings);
-    db = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT"));
+    db = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT"));
     for (int i = 0; i < 2 * SMALL_ROWS + LARGE_ROWS; i++) {
       boolean large = i >= SMALL_ROWS && i < SMALL_ROWS + LARGE_ROWS;
       rows.put(Bytes.ofLong(i), large ? LARGE : Bytes.ofLong(i));

@@ -1,6 +1,6 @@
 package io.rutile.verify.client;
 
-import static io.rutile.cli.testing.OneNode.PATIENCE;
+import static io.rutile.cli.testing.OneNode.LONG_TIMEOUT;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static io.rutile.client.TransactionOptions.SERIALIZABLE;
@@ -71,7 +71,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 class OutcomeTest {
   private static final String KEYSPACE = "x\0\0\0";
-  private static final ClientOptions OPTIONS = OneNode.PATIENT.withKeyspace("DEFAULT");
+  private static final ClientOptions OPTIONS = OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT");
   private static final CommitFaults FAULTS = new CommitFaults();
 
   @TempDir static Path directory;
@@ -258,7 +258,7 @@ class OutcomeTest {
         .setPrimaryLock(prewrite.getPrimaryLock())
         .setStartVersion(prewrite.getStartVersion())
         .setForUpdateTs(prewrite.getForUpdateTs())
-        .setLockTtl(PATIENCE.toMillis())
+        .setLockTtl(LONG_TIMEOUT.toMillis())
         .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock)
         .build();
   }
@@ -316,7 +316,7 @@ class OutcomeTest {
     try (OneNode.Client client = cluster.client()) {
       var store = TikvGrpc.newBlockingStub(client.channels.channel(storeAddress));
       await()
-          .atMost(PATIENCE)
+          .atMost(LONG_TIMEOUT)
           .untilAsserted(() ->
               assertThat(store.mvccGetByKey(records).getInfo().getWritesList())
                   .map(MvccWrite::getCommitTs)
@@ -330,7 +330,7 @@ class OutcomeTest {
     try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
     }
-    for (ClientOptions other : List.of(OneNode.PATIENT, OPTIONS.withKeyspace("shop"))) {
+    for (ClientOptions other : List.of(OneNode.LONG_TIMEOUT_OPTIONS, OPTIONS.withKeyspace("shop"))) {
       try (Rutile elsewhere = cluster.connect(other)) {
         assertThatIllegalArgumentException()
             .isThrownBy(() -> elsewhere.outcome(token))
@@ -398,7 +398,7 @@ class OutcomeTest {
   @Test
   void anInterruptedCommitHasATokenOrIsStopped() {
     Transaction locking = db.begin();
-    try (Transaction holder = db.begin(PESSIMISTIC.withLockTtl(PATIENCE))) {
+    try (Transaction holder = db.begin(PESSIMISTIC.withLockTtl(LONG_TIMEOUT))) {
       holder.getAll(List.of(left, right));
       locking.add(right, 1);
       assertThat(interruptedCommit(locking)).isExactlyInstanceOf(RutileClientException.class);

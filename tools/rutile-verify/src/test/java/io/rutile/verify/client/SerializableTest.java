@@ -1,6 +1,6 @@
 package io.rutile.verify.client;
 
-import static io.rutile.cli.testing.OneNode.PATIENCE;
+import static io.rutile.cli.testing.OneNode.LONG_TIMEOUT;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static io.rutile.client.TransactionOptions.SERIALIZABLE;
@@ -248,7 +248,7 @@ class SerializableTest {
                 .addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(target).setValue(target))
                 .setPrimaryLock(target)
                 .setStartVersion(startTs)
-                .setLockTtl(PATIENCE.toMillis()));
+                .setLockTtl(LONG_TIMEOUT.toMillis()));
     PrewriteResponse response = cluster.send(key, Rpc.PREWRITE, c -> request.setContext(c).build());
     assertThat(response.getErrorsList()).isEmpty();
     return response;

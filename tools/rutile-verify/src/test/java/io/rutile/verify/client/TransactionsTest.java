@@ -1,6 +1,6 @@
 package io.rutile.verify.client;
 
-import static io.rutile.cli.testing.OneNode.PATIENCE;
+import static io.rutile.cli.testing.OneNode.LONG_TIMEOUT;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -74,7 +74,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TransactionsTest {
   private static final Bytes ONE = Bytes.ofLong(1);
   private static final Bytes TWO = Bytes.ofLong(2);
-  private static final TransactionOptions LASTING = PESSIMISTIC.withLockTtl(PATIENCE);
+  private static final TransactionOptions LASTING = PESSIMISTIC.withLockTtl(LONG_TIMEOUT);
 
   @TempDir static Path directory;
   private static OneNode cluster;
@@ -106,7 +106,7 @@ class TransactionsTest {
   @MethodSource("modes")
   void concurrentIncrementsAreNotLost(CommitMode mode) {
     Bytes beside = left.concat(ONE);
-    TransactionOptions options = mode.options().withLockTtl(PATIENCE);
+    TransactionOptions options = mode.options().withLockTtl(LONG_TIMEOUT);
     try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       IntStream.range(0, 12)
           .mapToObj(i -> List.of(left, i % 2 == 0 ? right : beside))
@@ -217,7 +217,7 @@ class TransactionsTest {
     "false, get lock put, false", "true, put x lock, false", "true, other x get put, false"
   })
   void aLockNeverHidesAConflict(boolean pessimistic, String steps, boolean conflicts) {
-    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(PATIENCE))) {
+    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(LONG_TIMEOUT))) {
       for (String step : steps.split(" ", -1)) {
         switch (step) {
           case "get" -> txn.get(left);
@@ -326,7 +326,7 @@ class TransactionsTest {
       long first = cluster.locks(left).getFirst().getLockTtl();
 
       await()
-          .atMost(PATIENCE)
+          .atMost(LONG_TIMEOUT)
           .until(() -> cluster.locks(left).getFirst().getLockTtl() > first + 120);
       txn.commit();
     }
@@ -335,7 +335,7 @@ class TransactionsTest {
 
   @Test
   void theLocksOfAClosedClientExpire() {
-    try (Rutile other = cluster.connect(OneNode.PATIENT)) {
+    try (Rutile other = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS)) {
       other.begin(PESSIMISTIC.withLockTtl(Duration.ofMillis(100))).getAll(List.of(left, right));
     }
 
@@ -476,11 +476,11 @@ class TransactionsTest {
   @ValueSource(booleans = {true, false})
   void manyCallersQueueOnOneKey(boolean adds) throws IOException {
     Recorder recorder = new Recorder();
-    try (Rutile client = cluster.connect(OneNode.PATIENT.withListener(recorder));
+    try (Rutile client = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withListener(recorder));
         ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       Runnable call =
           adds
-              ? () -> client.update(OPTIMISTIC.withLockTtl(PATIENCE), txn -> txn.add(left, 1))
+              ? () -> client.update(OPTIMISTIC.withLockTtl(LONG_TIMEOUT), txn -> txn.add(left, 1))
               : () -> client.update(LASTING, txn -> increment(txn, left));
       long before = lockRequests();
       IntStream.range(0, 256)
@@ -564,7 +564,7 @@ class TransactionsTest {
               .setPrimaryLock(wire(left))
               .setStartVersion(txn.startTimestamp())
               .setForUpdateTs(forUpdateTs)
-              .setLockTtl(PATIENCE.toMillis())
+              .setLockTtl(LONG_TIMEOUT.toMillis())
               .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock);
       cluster.send(left, Rpc.PESSIMISTIC_LOCK, c -> late.setContext(c).build());
       assertThat(cluster.locks(left)).hasSize(1);
@@ -592,7 +592,7 @@ class TransactionsTest {
   })
   void anIncrementConflictsOnlyAfterASnapshotRead(boolean pessimistic, String steps, long result) {
     db.update(txn -> txn.add(left, 10));
-    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(PATIENCE))) {
+    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(LONG_TIMEOUT))) {
       for (String step : steps.split(" ", -1)) {
         String[] parts = step.split("=", -1);
         Bytes seen = parts.length == 1 ? null : Bytes.ofLong(Long.parseLong(parts[1]));
@@ -665,7 +665,7 @@ class TransactionsTest {
   void theListenerSeesRetriesAndCannotFailATransaction() {
     Recorder recorder = new Recorder();
     AtomicInteger attempts = new AtomicInteger();
-    try (Rutile client = cluster.connect(OneNode.PATIENT.withListener(recorder))) {
+    try (Rutile client = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withListener(recorder))) {
       client.update(txn -> {
         txn.put(left, ONE);
         if (attempts.incrementAndGet() == 1) {
@@ -673,7 +673,7 @@ class TransactionsTest {
         }
       });
       assertThat(client.runAsync(_ -> CompletableFuture.failedFuture(new ArithmeticException())))
-          .failsWithin(PATIENCE);
+          .failsWithin(LONG_TIMEOUT);
     }
 
     assertThat(recorder.events)
@@ -743,13 +743,13 @@ class TransactionsTest {
     assertThat(db.raw().getAll(model.keySet())).isEqualTo(model);
     db.raw().deleteAll(model.keySet());
     assertThat(db.raw().scan(Range.prefix(prefix))).isEmpty();
-    assertThatThrownBy(() -> db.raw().put(prefix, ONE, PATIENCE))
+    assertThatThrownBy(() -> db.raw().put(prefix, ONE, LONG_TIMEOUT))
         .isInstanceOf(RejectedException.class);
   }
 
   @Test
   void aClosedClientRefusesRequests() {
-    Rutile closed = cluster.connect(OneNode.PATIENT);
+    Rutile closed = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS);
     closed.raw().get(left);
     closed.close();
     closed.close();
@@ -760,7 +760,7 @@ class TransactionsTest {
 
   private void awaitNoLocks() {
     await()
-        .atMost(PATIENCE)
+        .atMost(LONG_TIMEOUT)
         .pollDelay(Duration.ZERO)
         .until(() -> cluster.locks(left).isEmpty() && cluster.locks(right).isEmpty());
   }

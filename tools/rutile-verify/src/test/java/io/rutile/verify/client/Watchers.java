@@ -1,6 +1,6 @@
 package io.rutile.verify.client;
 
-import static io.rutile.cli.testing.OneNode.PATIENCE;
+import static io.rutile.cli.testing.OneNode.LONG_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -78,7 +78,7 @@ final class Watchers {
   /** Returns all changes. Nothing may commit after {@code endTs}. */
   List<Change> changes(long endTs) {
     await()
-        .atMost(PATIENCE)
+        .atMost(LONG_TIMEOUT)
         .until(() -> {
           listener.getNow(null); // throws if the consumer has failed
           taker.getNow(null);

@@ -116,29 +116,29 @@ final class CrashRun {
 
   void addStore() {
     int store = cluster.add(CONFIG);
-    survive(() -> cluster.start(store));
+    runAndRecover(() -> cluster.start(store));
   }
 
   /** Repeats a request, as PD or a client would, until it has taken effect. */
-  void until(String goal, BooleanSupplier reached, Runnable order) {
-    await(() -> reached.getAsBoolean() ? null : "timed out waiting until " + goal, order);
+  void retryUntil(String goal, BooleanSupplier reached, Runnable request) {
+    await(() -> reached.getAsBoolean() ? null : "timed out waiting until " + goal, request);
   }
 
   /**
-   * Retries the request until {@code obstacle} returns null. On timeout, fails with its last message.
+   * Retries the request until {@code unmetCondition} returns null. On timeout, fails with its last message.
    */
-  void await(Supplier<@Nullable String> obstacle, Runnable order) {
+  void await(Supplier<@Nullable String> unmetCondition, Runnable request) {
     long deadline = now() + TIMEOUT_NANOS;
-    long nextOrder = now();
-    for (String found = obstacle.get(); found != null; found = obstacle.get()) {
+    long nextRetry = now();
+    for (String found = unmetCondition.get(); found != null; found = unmetCondition.get()) {
       if (now() >= deadline) {
         throw new AssertionError(found);
       }
-      if (now() >= nextOrder) {
-        survive(order);
-        nextOrder = now() + RETRY_NANOS;
+      if (now() >= nextRetry) {
+        runAndRecover(request);
+        nextRetry = now() + RETRY_NANOS;
       }
-      survive(() -> runFor(POLL_NANOS));
+      runAndRecover(() -> runFor(POLL_NANOS));
     }
   }
 
@@ -146,14 +146,14 @@ final class CrashRun {
   void blackout() {
     points.disarm();
     for (int store = 0; store < cluster.size(); store++) {
-      strike(Outage.BLACKOUT, store);
+      injectOutage(Outage.BLACKOUT, store);
     }
     for (int store = 0; store < cluster.size(); store++) {
       cluster.start(store);
     }
   }
 
-  private void survive(Runnable action) {
+  private void runAndRecover(Runnable action) {
     try {
       action.run();
       points.rethrow();
@@ -163,7 +163,7 @@ final class CrashRun {
       List<Integer> down = new ArrayList<>();
       for (int store = 0; store < cluster.size(); store++) {
         if (outage.hits(store, reached.store)) {
-          strike(outage, store);
+          injectOutage(outage, store);
           down.add(store);
         }
       }
@@ -172,7 +172,7 @@ final class CrashRun {
     }
   }
 
-  private void strike(Outage kind, int store) {
+  private void injectOutage(Outage kind, int store) {
     kind.strike(cluster, store);
     kind.strike(files, snapshotDirectory(store));
     kind.strike(files, importDirectory(store));
@@ -184,7 +184,7 @@ final class CrashRun {
       try {
         cluster.start(store);
       } catch (Crash again) {
-        strike(outage, store);
+        injectOutage(outage, store);
       }
       points.disarm();
     }

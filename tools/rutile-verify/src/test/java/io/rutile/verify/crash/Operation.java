@@ -120,7 +120,7 @@ enum Operation {
     operator.setFlashback("a", 100);
     SimCluster cluster = run.cluster();
     long id = operator.region("a").orElseThrow().getId();
-    run.until(
+    run.retryUntil(
         "every replica is in flashback",
         () ->
             IntStream.range(0, cluster.size())
@@ -140,7 +140,7 @@ enum Operation {
       operator.put("k" + i, "logged");
     }
     run.begin();
-    run.until(
+    run.retryUntil(
         "every log is truncated",
         () ->
             IntStream.range(0, cluster.size()).allMatch(i -> cluster.log(i).firstIndex(id) > last),
@@ -178,7 +178,7 @@ enum Operation {
     for (int i = 0; i < 40; i++) {
       operator.put("z", "missed " + i);
     }
-    run.until(
+    run.retryUntil(
         "the missed entries are truncated",
         () ->
             IntStream.range(0, LAST).allMatch(store -> cluster.log(store).firstIndex(id) > missed),

@@ -141,7 +141,7 @@ final class Operator {
             leader(at)
                 .splitRegion(
                     at.getRegion().getId(), at.getRegion().getRegionEpoch(), List.of(bytes(key))));
-    run.until("PD knows both sides", () -> locate("").isPresent(), () -> {});
+    run.retryUntil("PD knows both sides", () -> locate("").isPresent(), () -> {});
   }
 
   void merge(String source, String target) {
@@ -171,7 +171,7 @@ final class Operator {
         () -> peer(key, store).isPresent(),
         key,
         at -> change(at, ConfChangeType.AddLearnerNode, learner));
-    run.until(
+    run.retryUntil(
         "the learner has caught up",
         () -> locate(key).filter(at -> at.getPendingPeersCount() == 0).isPresent(),
         () -> {});
@@ -214,7 +214,7 @@ final class Operator {
 
   private void order(
       String goal, BooleanSupplier reached, String key, Consumer<RegionHeartbeatRequest> order) {
-    run.until(
+    run.retryUntil(
         goal,
         reached,
         () -> {
@@ -237,8 +237,8 @@ final class Operator {
   private void call(
       String what, String key, BiFunction<Store, RegionContext, CompletionStage<?>> request) {
     AtomicBoolean done = new AtomicBoolean();
-    run.until("PD knows the region of " + key, () -> locate(key).isPresent(), () -> {});
-    run.until(
+    run.retryUntil("PD knows the region of " + key, () -> locate(key).isPresent(), () -> {});
+    run.retryUntil(
         what + " is acknowledged",
         done::get,
         () ->

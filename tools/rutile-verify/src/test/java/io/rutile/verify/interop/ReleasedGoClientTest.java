@@ -32,7 +32,7 @@ class ReleasedGoClientTest {
   private static final int STORES = 3;
   private static final String PREFIX = "commits/";
   private static final Duration IMPATIENT = Duration.ofSeconds(2);
-  private static final Duration PATIENT = Duration.ofSeconds(60);
+  private static final Duration LONG_TIMEOUT_OPTIONS = Duration.ofSeconds(60);
 
   /** A leader keeps proposing for long enough after a fault that the paused requests reach it. */
   private static final String TIMERS =
@@ -54,17 +54,17 @@ class ReleasedGoClientTest {
       cluster.await("three replicas", () -> connections.replicated(STORES));
       Rounds rounds = new Rounds(cluster, connections, List.of(batch, unary));
 
-      assertThat(rounds.run("healthy", PATIENT, _ -> {})).containsOnly(Outcome.COMMITTED);
+      assertThat(rounds.run("healthy", LONG_TIMEOUT_OPTIONS, _ -> {})).containsOnly(Outcome.COMMITTED);
       // The followers get the entries, which commit after the clients have given up.
       assertThat(
               rounds.run(
                   "no-quorum", IMPATIENT, leader -> stall(cluster, (from, _) -> from != leader)))
           .contains(Outcome.UNDETERMINED);
       // The followers get the entries and elect a leader, to which the clients resend them.
-      assertThat(rounds.run("deaf", PATIENT, leader -> stall(cluster, (_, to) -> to == leader)))
+      assertThat(rounds.run("deaf", LONG_TIMEOUT_OPTIONS, leader -> stall(cluster, (_, to) -> to == leader)))
           .contains(Outcome.COMMITTED)
           .doesNotContain(Outcome.UNDETERMINED);
-      assertThat(rounds.run("killed", PATIENT, cluster::kill))
+      assertThat(rounds.run("killed", LONG_TIMEOUT_OPTIONS, cluster::kill))
           .contains(Outcome.COMMITTED)
           .doesNotContain(Outcome.UNDETERMINED);
     }

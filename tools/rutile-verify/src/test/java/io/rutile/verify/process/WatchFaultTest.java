@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Watches deliver exactly the committed history while regions split and merge and stores fail. */
 @Tag("night")
 class WatchFaultTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
   private static final int WRITERS = 2;
   private static final List<TransactionOptions> MODES =
       List.of(
@@ -97,7 +97,7 @@ class WatchFaultTest {
       }
       writers.forEach(CompletableFuture::join);
       long endTs = db.timestamp();
-      await().atMost(PATIENCE).until(() -> all.checkpoint() >= endTs);
+      await().atMost(LONG_TIMEOUT).until(() -> all.checkpoint() >= endTs);
       all.close();
       listener.join();
 
@@ -146,7 +146,7 @@ class WatchFaultTest {
   private static int leaderOf(String key, ClusterProcesses cluster, Connections admin) {
     long storeId =
         await()
-            .atMost(PATIENCE)
+            .atMost(LONG_TIMEOUT)
             .until(() -> admin.leaderStoreOf(border(key)), Optional::isPresent)
             .orElseThrow();
     return IntStream.range(0, cluster.size())
@@ -158,7 +158,7 @@ class WatchFaultTest {
   /** Waits until a number of further writes have been delivered. */
   private void awaitDelivery() {
     int target = acknowledged.size() + 100;
-    await("seed " + seed).atMost(PATIENCE).until(() -> prompt.size() >= target);
+    await("seed " + seed).atMost(LONG_TIMEOUT).until(() -> prompt.size() >= target);
   }
 
   private void write(Rutile db, int writer) {
@@ -198,14 +198,14 @@ class WatchFaultTest {
   private static List<Write> readUpTo(Watch watch, long endTs) {
     List<Change> changes = new ArrayList<>();
     CompletableFuture<Void> listener = watch.listen(Runnable::run, changes::add);
-    await().atMost(PATIENCE).until(() -> listener.isDone() || watch.checkpoint() >= endTs);
+    await().atMost(LONG_TIMEOUT).until(() -> listener.isDone() || watch.checkpoint() >= endTs);
     watch.close();
     listener.join();
     return changes.stream().map(Write::of).toList();
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().atMost(PATIENCE).ignoreExceptionsInstanceOf(PdException.class).until(condition);
+    await().atMost(LONG_TIMEOUT).ignoreExceptionsInstanceOf(PdException.class).until(condition);
   }
 
   /** Orders the region that begins at the key to merge into the one before; true once it has. */

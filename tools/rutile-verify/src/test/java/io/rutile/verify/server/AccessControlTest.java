@@ -68,7 +68,7 @@ class AccessControlTest {
   private static final String BATCH = "tikvpb.Tikv/BatchCommands";
   private static final String FEED = "cdcpb.ChangeData/EventFeedV2";
   private static final String WITHOUT_KEYS = ".*/(ScatterRegion|BroadcastTxnStatus)";
-  private static final Map<String, Right> HELD =
+  private static final Map<String, Right> RIGHT_BY_CALLER =
       Map.of("stranger", Right.ANYONE, "alice", Right.KEYS, "root", Right.ADMIN);
 
   /** Bytes fields of tenants' requests that select no key. */
@@ -147,7 +147,7 @@ class AccessControlTest {
   void everyRpcRefusesCallersWithoutItsRight() throws Exception {
     Set<String> refused = new TreeSet<>();
     for (String rpc : rpcs.keySet()) {
-      for (var caller : HELD.entrySet()) {
+      for (var caller : RIGHT_BY_CALLER.entrySet()) {
         if (caller.getValue().compareTo(RpcRights.of(rpc)) < 0
             && isRefused(caller.getKey(), rpc, Empty.getDefaultInstance())) {
           refused.add(rpc);
@@ -199,7 +199,7 @@ class AccessControlTest {
   }
 
   @Test
-  void everyBatchItemIsRefusedByItselfAndTheStreamContinues() throws Exception {
+  void batchItemsAreDeniedIndividuallyWithoutClosingTheStream() throws Exception {
     OpenCall stream = new OpenCall(cluster.as("alice").to(store.address()), BATCH);
     for (FieldDescriptor kind : Request.getDescriptor().getFields()) {
       // These carry no keys.
@@ -221,7 +221,7 @@ class AccessControlTest {
   }
 
   @Test
-  void everyHttpRouteNeedsAdminButForHealthAndMetadata() throws Exception {
+  void httpRoutesRequireAdminExceptHealthAndMetadata() throws Exception {
     Set<String> forAnyone = new TreeSet<>();
     Set<String> forClients = new TreeSet<>();
     // The reference page lists the routes of both ports; another test keeps it complete.
@@ -249,7 +249,7 @@ class AccessControlTest {
   }
 
   @Test
-  void aTenantCannotSpeakForAnotherCaller() throws Exception {
+  void tenantCannotImpersonateAnotherCaller() throws Exception {
     assertThat(
             cluster
                 .as("alice")
@@ -280,7 +280,7 @@ class AccessControlTest {
   }
 
   @Test
-  void noRequestOfATenantMovesOthersCommitsIntoTheFuture() throws Exception {
+  void tenantCannotPushMaxTsIntoTheFuture() throws Exception {
     Context asTidb = context.toBuilder().setRequestOrigin(RequestOrigin.RequestOriginTiDB).build();
     try (Rutile db = connect("bob")) {
       for (var rpc : rpcs.entrySet()) {
@@ -308,7 +308,7 @@ class AccessControlTest {
   }
 
   @Test
-  void aReaderPassesAnAbandonedAsyncCommitThatFellBack() throws Exception {
+  void readOnlyTenantReadsPastAbandonedAsyncCommitFallback() throws Exception {
     try (Rutile db = connect("reader")) {
       long startTs = db.timestamp();
       assertThat(prewriteAsync("alice", "a/fell", startTs, Long.MAX_VALUE, List.of(key("a/fell2"))))
@@ -371,7 +371,7 @@ class AccessControlTest {
   }
 
   @Test
-  void changesReachOpenStreams() throws Exception {
+  void policyChangesApplyToOpenStreams() throws Exception {
     cluster.change(pd, "grant carol read --prefix=c/", "grant carol read --prefix=d/");
     cluster.awaitPolicy(pd, store.address());
     Request read = Request.newBuilder().setGet(get("c/1")).build();
@@ -392,7 +392,7 @@ class AccessControlTest {
   }
 
   @Test
-  void changesThatAreWrongOrWouldLockOutAreRefused() throws Exception {
+  void rejectsInvalidOrLockoutPolicyChanges() throws Exception {
     String before = cluster.access(pd, "show");
     Map<String, String> errors =
         Map.of(
@@ -431,7 +431,7 @@ class AccessControlTest {
   }
 
   @Test
-  void aCertificateWithoutACommonNameGoesByItsDnsName() throws Exception {
+  void certificateWithoutCommonNameUsesDnsName() throws Exception {
     var files = cluster.certificates.issue("nameless");
     cluster.certificates.issueInto("nameless", null);
     try (TlsIdentity identity = TlsIdentity.load(files)) {

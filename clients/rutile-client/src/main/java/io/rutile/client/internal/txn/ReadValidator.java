@@ -90,11 +90,11 @@ final class ReadValidator {
                 router.attempt(
                     route,
                     ResponseLimit.forBatch(Rpc.BATCH_GET, keys.size(), backoff),
-                    c -> request.setContext(checking(c)).build(),
+                    c -> request.setContext(withRcCheckTs(c)).build(),
                     backoff))
         .thenCompose(response ->
             Futures.ifPresent(
-                response, r -> unchanged(route, r.getError(), r.getPairsList(), backoff)))
+                response, r -> handleCheckResponse(route, r.getError(), r.getPairsList(), backoff)))
         .thenApply(Optional::isPresent);
   }
 
@@ -121,11 +121,11 @@ final class ReadValidator {
                 router.attempt(
                     route,
                     page.via(Rpc.SCAN),
-                    c -> request.setContext(checking(c)).build(),
+                    c -> request.setContext(withRcCheckTs(c)).build(),
                     backoff))
         .thenCompose(response ->
             Futures.ifPresent(
-                response, r -> unchanged(route, r.getError(), r.getPairsList(), backoff)));
+                response, r -> handleCheckResponse(route, r.getError(), r.getPairsList(), backoff)));
   }
 
   private <A> CompletableFuture<Optional<A>> afterRaisingMaxTs(
@@ -153,7 +153,7 @@ final class ReadValidator {
                 }));
   }
 
-  private Context checking(Context context) {
+  private Context withRcCheckTs(Context context) {
     return context.toBuilder()
         .setIsolationLevel(IsolationLevel.RCCheckTS)
         .addResolvedLocks(txn.startTs())
@@ -164,10 +164,10 @@ final class ReadValidator {
   /**
    * Returns the pairs if the check passed. If it hit locks, resolves or waits for them and returns empty, so that the caller retries.
    */
-  private CompletableFuture<Optional<List<KvPair>>> unchanged(
-      Route route, KeyError ofResponse, List<KvPair> pairs, Backoff backoff) {
+  private CompletableFuture<Optional<List<KvPair>>> handleCheckResponse(
+      Route route, KeyError responseError, List<KvPair> pairs, Backoff backoff) {
     List<WriteConflict> locks =
-        KeyErrors.ofRead(ofResponse, pairs).stream().map(this::requireLock).toList();
+        KeyErrors.ofRead(responseError, pairs).stream().map(this::requireLock).toList();
     return locks.isEmpty()
         ? Futures.finish(pairs)
         : Futures.retryAfter(clearLocks(route, locks, backoff));
@@ -192,9 +192,9 @@ final class ReadValidator {
   /**
    * The check reports a lock without its TTL or min_commit_ts, so its key is read at the commit ts. A lock that does not block that read either commits above the commit ts or is already gone. If it was committed, the next check of its key fails.
    */
-  private CompletableFuture<?> clearLocks(Route route, List<WriteConflict> met, Backoff backoff) {
+  private CompletableFuture<?> clearLocks(Route route, List<WriteConflict> locks, Backoff backoff) {
     BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setVersion(commitTs);
-    met.stream().map(WriteConflict::getKey).distinct().forEach(request::addKeys);
+    locks.stream().map(WriteConflict::getKey).distinct().forEach(request::addKeys);
     return router
         .attempt(route, Rpc.BATCH_GET, c -> request.setContext(c).build(), backoff)
         .thenCompose(response -> {
@@ -204,15 +204,15 @@ final class ReadValidator {
           List<KeyError> errors =
               KeyErrors.ofRead(response.get().getError(), response.get().getPairsList());
           if (errors.isEmpty()) {
-            met.forEach(lock -> bypass.onPushed(lock.getConflictTs()));
+            locks.forEach(lock -> bypass.onPushed(lock.getConflictTs()));
           }
           return txn.resolver()
               .resolve(KeyErrors.locksOf(errors, router.keyspace()), bypass, backoff)
-              .thenCompose(alive -> waitOrGiveWay(alive, backoff));
+              .thenCompose(alive -> waitOrAbort(alive, backoff));
         });
   }
 
-  private CompletableFuture<Void> waitOrGiveWay(List<LockInfo> alive, Backoff backoff) {
+  private CompletableFuture<Void> waitOrAbort(List<LockInfo> alive, Backoff backoff) {
     for (LockInfo lock : alive) {
       if (lock.getLockVersion() > txn.startTs() || txn.nowNanos() - waitUntilNanos > 0) {
         throw conflict(lock.getKey(), KeyErrors.describe(lock, router.keyspace()));

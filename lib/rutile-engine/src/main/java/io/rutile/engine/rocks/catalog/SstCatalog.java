@@ -61,7 +61,7 @@ public final class SstCatalog {
   }
 
   /** Each is null until it is first needed. */
-  private static final class Facts {
+  private static final class CachedProperties {
     volatile @Nullable SstSummary summary;
     volatile @Nullable Newest newest;
     volatile @Nullable Boolean uniform;
@@ -79,7 +79,7 @@ public final class SstCatalog {
   private final Map<Integer, List<byte[]>> pageEnds = new ConcurrentHashMap<>();
 
   /** Least recently used first. Guarded by {@code this}. */
-  private final LinkedHashMap<String, Facts> byName = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<String, CachedProperties> byName = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * @param readerOptions creates options with the database's environment, which the catalog frees
@@ -95,33 +95,33 @@ public final class SstCatalog {
    *
    * @param upper empty for no bound
    */
-  public List<LevelFiles> levels(ColumnFamilyHandle family, byte[] lower, byte[] upper) {
-    return LevelFiles.in(database.getNativeHandle(), family.getNativeHandle(), lower, upper);
+  public List<LevelFiles> levels(ColumnFamilyHandle cf, byte[] lower, byte[] upper) {
+    return LevelFiles.in(database.getNativeHandle(), cf.getNativeHandle(), lower, upper);
   }
 
   /** The files that overlap [start, end). */
-  public List<Sst> files(ColumnFamilyHandle family, byte[] start, byte[] end) {
-    return levels(family, start, end).stream()
+  public List<Sst> files(ColumnFamilyHandle cf, byte[] start, byte[] end) {
+    return levels(cf, start, end).stream()
         .flatMap(level -> level.files().stream())
         .filter(file -> file.overlaps(start, end))
         .toList();
   }
 
   /** Whether the database still has a file. Lists only the files around its smallest key. */
-  public boolean contains(ColumnFamilyHandle family, String name, byte[] smallest) {
-    return files(family, smallest, Bytes.next(smallest)).stream()
+  public boolean contains(ColumnFamilyHandle cf, String name, byte[] smallest) {
+    return files(cf, smallest, Bytes.next(smallest)).stream()
         .anyMatch(file -> file.name().equals(name));
   }
 
   /**
    * The files above the last level. Listing files holds the DB mutex and blocks new snapshots, so this lists them in pages. The page boundaries come from the previous call.
    */
-  public List<Sst> upperLevels(ColumnFamilyHandle family) {
+  public List<Sst> upperLevels(ColumnFamilyHandle cf) {
     Map<String, Sst> files = new HashMap<>();
     byte[] from = Bytes.EMPTY;
-    for (byte[] to : pageEnds.getOrDefault(family.getID(), List.of(Bytes.EMPTY))) {
+    for (byte[] to : pageEnds.getOrDefault(cf.getID(), List.of(Bytes.EMPTY))) {
       for (int level = 0; level < LAST_LEVEL; level++) {
-        LevelFiles.in(database.getNativeHandle(), family.getNativeHandle(), level, from, to)
+        LevelFiles.in(database.getNativeHandle(), cf.getNativeHandle(), level, from, to)
             .forEach(page -> page.files().forEach(file -> files.put(file.name(), file)));
       }
       from = to;
@@ -133,7 +133,7 @@ public final class SstCatalog {
       ends.add(Bytes.next(sorted.get(file).largest()));
     }
     ends.add(Bytes.EMPTY);
-    pageEnds.put(family.getID(), ends);
+    pageEnds.put(cf.getID(), ends);
     return sorted;
   }
 
@@ -165,24 +165,24 @@ public final class SstCatalog {
    * for an L0 file visits most other files.
    */
   public long spanBytes(String name, LongSupplier measure) {
-    Facts facts = facts(name);
-    Long bytes = facts.spanBytes;
+    CachedProperties cached = cached(name);
+    Long bytes = cached.spanBytes;
     if (bytes == null) {
       bytes = measure.getAsLong();
-      facts.spanBytes = bytes;
+      cached.spanBytes = bytes;
     }
     return bytes;
   }
 
   private boolean isUniform(Sst file, SstSummary whole) {
-    Facts facts = facts(file.name());
-    Boolean uniform = facts.uniform;
+    CachedProperties cached = cached(file.name());
+    Boolean uniform = cached.uniform;
     if (uniform == null) {
       uniform =
           sample(file, file.smallest(), Bytes.next(file.largest())).stream()
               .mapToDouble(sample -> sample.compression() / whole.compression())
               .allMatch(factor -> factor < UNIFORM_FACTOR && factor > 1 / UNIFORM_FACTOR);
-      facts.uniform = uniform;
+      cached.uniform = uniform;
     }
     return uniform;
   }
@@ -194,28 +194,28 @@ public final class SstCatalog {
 
   /** Null until a scan has {@linkplain #setNewest recorded} it. */
   public @Nullable Newest newest(String name) {
-    return facts(name).newest;
+    return cached(name).newest;
   }
 
   public void setNewest(String name, Newest newest) {
-    facts(name).newest = newest;
+    cached(name).newest = newest;
   }
 
-  private synchronized Facts facts(String name) {
-    Facts facts = byName.computeIfAbsent(name, _ -> new Facts());
+  private synchronized CachedProperties cached(String name) {
+    CachedProperties cached = byName.computeIfAbsent(name, _ -> new CachedProperties());
     if (byName.size() > MAX_FILES) {
       byName.pollFirstEntry();
     }
-    return facts;
+    return cached;
   }
 
   /** All zero if the file is gone. */
   public SstSummary summary(String name) {
-    Facts facts = facts(name);
-    SstSummary summary = facts.summary;
+    CachedProperties cached = cached(name);
+    SstSummary summary = cached.summary;
     if (summary == null) {
       summary = read(name, reader -> summarize(name, reader.getTableProperties()));
-      facts.summary = summary;
+      cached.summary = summary;
     }
     return summary == null ? SstSummary.EMPTY : summary;
   }

@@ -16,7 +16,7 @@ public final class PlacementException extends RutileException {
   }
 
   /** The combination of rules is invalid. */
-  static PlacementException together(String message) {
+  static PlacementException invalidRuleList(String message) {
     return new PlacementException(
         "PD:placement:ErrBuildRuleList", "build rule list failed, " + message);
   }

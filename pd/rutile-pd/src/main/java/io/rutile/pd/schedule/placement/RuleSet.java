@@ -39,7 +39,7 @@ public final class RuleSet {
     rules.forEach(rule -> byKey.put(rule.key(), rule));
     this.index =
         new RangeIndex<>(rules, rule -> List.of(new KeyRange(rule.startKey(), rule.endKey())));
-    this.uniform = index.segmentCount() == 1 ? inForce(index.at(Bytes.EMPTY)) : null;
+    this.uniform = index.segmentCount() == 1 ? applyOverrides(index.at(Bytes.EMPTY)) : null;
   }
 
   /**
@@ -63,17 +63,17 @@ public final class RuleSet {
         .thenComparing(PlacementRule::id);
   }
 
-  private List<PlacementRule> inForce(List<PlacementRule> covering) {
-    List<PlacementRule> counted = new ArrayList<>();
+  private List<PlacementRule> applyOverrides(List<PlacementRule> covering) {
+    List<PlacementRule> effective = new ArrayList<>();
     List<PlacementRule> ofGroup = new ArrayList<>();
     String groupId = "";
     for (PlacementRule rule : covering) {
       if (!rule.groupId().equals(groupId)) {
-        counted.addAll(ofGroup);
+        effective.addAll(ofGroup);
         ofGroup.clear();
         groupId = rule.groupId();
         if (group(groupId).override()) {
-          counted.clear();
+          effective.clear();
         }
       }
       if (rule.override()) {
@@ -81,25 +81,25 @@ public final class RuleSet {
       }
       ofGroup.add(rule);
     }
-    counted.addAll(ofGroup);
-    return List.copyOf(counted);
+    effective.addAll(ofGroup);
+    return List.copyOf(effective);
   }
 
   private void check() {
     for (int i = 0; i < index.segmentCount(); i++) {
       KeyRange keys = index.segment(i);
-      List<PlacementRule> inForce = at(keys.start());
+      List<PlacementRule> effective = at(keys.start());
       String range = "range {" + Bytes.hex(keys.start()) + ", " + Bytes.hex(keys.end()) + "}";
-      if (inForce.isEmpty()) {
-        throw PlacementException.together("no rule for " + range);
+      if (effective.isEmpty()) {
+        throw PlacementException.invalidRuleList("no rule for " + range);
       }
-      long leaders = inForce.stream().filter(r -> r.role() == RuleRole.LEADER).count();
-      boolean votes = inForce.stream().anyMatch(r -> r.role() == RuleRole.VOTER);
+      long leaders = effective.stream().filter(r -> r.role() == RuleRole.LEADER).count();
+      boolean votes = effective.stream().anyMatch(r -> r.role() == RuleRole.VOTER);
       if (leaders > 1) {
-        throw PlacementException.together("multiple leader replicas for " + range);
+        throw PlacementException.invalidRuleList("multiple leader replicas for " + range);
       }
       if (leaders == 0 && !votes) {
-        throw PlacementException.together("needs at least one leader or voter for " + range);
+        throw PlacementException.invalidRuleList("needs at least one leader or voter for " + range);
       }
     }
   }
@@ -152,12 +152,12 @@ public final class RuleSet {
 
   /** The rules that apply to a key. */
   public List<PlacementRule> at(byte[] key) {
-    return inForce(index.at(key));
+    return applyOverrides(index.at(key));
   }
 
   /** The rules that apply to a region; none while it spans a rule boundary. */
   public List<PlacementRule> of(RegionInfo region) {
-    return uniform != null ? uniform : inForce(index.around(region.startKey(), region.endKey()));
+    return uniform != null ? uniform : applyOverrides(index.around(region.startKey(), region.endKey()));
   }
 
   /** Boundaries of rules strictly between two keys; an empty end is unbounded. */

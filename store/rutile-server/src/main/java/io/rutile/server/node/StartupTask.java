@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  * that the step opens, whether or not the step or the startup succeeds. Used by the thread that
  * starts the store.
  */
-final class Opening<T> implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
+final class StartupTask<T> implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StartupTask.class);
 
   interface Step<T> {
     /**
@@ -27,7 +27,7 @@ final class Opening<T> implements AutoCloseable {
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final CompletableFuture<T> result;
 
-  Opening(String threadName, Step<T> step) {
+  StartupTask(String threadName, Step<T> step) {
     this.result =
         CompletableFuture.supplyAsync(
             () -> run(step), task -> Thread.ofPlatform().name(threadName).start(task));
@@ -63,10 +63,10 @@ final class Opening<T> implements AutoCloseable {
   }
 
   /** Closes the components in reverse order, even if some of them fail. */
-  static void closeAll(Deque<AutoCloseable> parts) {
-    while (!parts.isEmpty()) {
+  static void closeAll(Deque<AutoCloseable> components) {
+    while (!components.isEmpty()) {
       try {
-        parts.pop().close();
+        components.pop().close();
       } catch (Exception e) {
         LOG.warn("failed to stop a store component cleanly", e);
       }

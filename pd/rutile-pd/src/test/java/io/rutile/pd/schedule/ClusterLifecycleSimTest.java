@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule;
 
 import io.rutile.base.testing.SeedRange;
-import io.rutile.pd.schedule.ClusterLife.Event;
+import io.rutile.pd.schedule.ClusterLifecycleSim.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A simulated month of a cluster meets its {@link LifeGoals}. {@code -Drutile.stores} and {@code
+ * A simulated month of a cluster meets its {@link SchedulingGoals}. {@code -Drutile.stores} and {@code
  * -Drutile.regions} set its size, and {@code -Drutile.seeds} the number of runs. Each run is
  * charted in {@code target/cluster-life-SEED.svg}.
  */
 @Tag("night")
-class ClusterLifeTest {
+class ClusterLifecycleSimTest {
   static final int STORES = 9;
   static final int REGIONS = 900;
   private static final int CI_EVENTS = 3;
@@ -26,16 +26,16 @@ class ClusterLifeTest {
     int stores = Integer.getInteger("rutile.stores", STORES);
     int regions = Integer.getInteger("rutile.regions", REGIONS);
     SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ZERO)
-        .forEach(seed -> live(seed, stores, regions));
+        .forEach(seed -> runEvents(seed, stores, regions));
   }
 
-  private static void live(long seed, int stores, int regions) {
-    ClusterLife life = new ClusterLife(seed, stores, regions);
+  private static void runEvents(long seed, int stores, int regions) {
+    ClusterLifecycleSim life = new ClusterLifecycleSim(seed, stores, regions);
     try {
-      life.live(Long.getLong("rutile.night.seconds", 1) == 0 ? CI_EVENTS : Event.values().length);
+      life.runEvents(Long.getLong("rutile.night.seconds", 1) == 0 ? CI_EVENTS : Event.values().length);
     } finally {
       System.out.printf(
-          "RESULT ClusterLife stores=%d regions=%d seed=%d %s%n",
+          "RESULT ClusterLifecycleSim stores=%d regions=%d seed=%d %s%n",
           stores, regions, seed, life.goals);
       draw(life.goals.chart, seed);
     }

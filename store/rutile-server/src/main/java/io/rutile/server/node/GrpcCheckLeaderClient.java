@@ -8,26 +8,26 @@ import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
-import io.rutile.server.resolvedts.LeaderChecks;
+import io.rutile.server.resolvedts.CheckLeaderClient;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** {@link LeaderChecks} over gRPC. Safe for use by any thread. */
-final class GrpcLeaderChecks implements LeaderChecks {
+/** {@link CheckLeaderClient} over gRPC. Safe for use by any thread. */
+final class GrpcCheckLeaderClient implements CheckLeaderClient {
   private static final long TIMEOUT_SECONDS = 5;
 
   private final ChannelPool channels;
   private final StoreAddresses addresses;
 
-  GrpcLeaderChecks(ChannelPool channels, StoreAddresses addresses) {
+  GrpcCheckLeaderClient(ChannelPool channels, StoreAddresses addresses) {
     this.channels = channels;
     this.addresses = addresses;
   }
 
   @Override
-  public CompletionStage<CheckLeaderResponse> ask(long storeId, CheckLeaderRequest request) {
+  public CompletionStage<CheckLeaderResponse> checkLeader(long storeId, CheckLeaderRequest request) {
     return addresses.of(storeId).thenCompose(target -> call(target, request));
   }
 

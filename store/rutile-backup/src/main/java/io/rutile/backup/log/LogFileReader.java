@@ -26,13 +26,13 @@ import java.util.function.Consumer;
  * <p>No event is delivered before the whole file has passed its checksums. A small file is held in
  * memory for that; a large one is fetched twice. Used once, by one thread.
  */
-final class LogFrame {
+final class LogFileReader {
   private static final String CODE = "KV:BackupStream:Corrupted";
   private static final int BUFFER_BYTES = 8 << 20;
 
   private final ObjectStorage storage;
   private final KVMeta meta;
-  private final ApplyRequest keys;
+  private final ApplyRequest request;
   private final SealedKeys sealer;
   private byte[] head = {};
 
@@ -43,12 +43,12 @@ final class LogFrame {
   }
 
   /**
-   * @param keys the restore request, which carries the decryption keys
+   * @param request the restore request, which carries the decryption keys
    */
-  LogFrame(ObjectStorage storage, KVMeta meta, ApplyRequest keys, SealedKeys sealer) {
+  LogFileReader(ObjectStorage storage, KVMeta meta, ApplyRequest request, SealedKeys sealer) {
     this.storage = storage;
     this.meta = meta;
-    this.keys = keys;
+    this.request = request;
     this.sealer = sealer;
   }
 
@@ -73,7 +73,7 @@ final class LogFrame {
         return length;
       });
     } catch (IOException e) {
-      throw StorageException.broken(meta.getName(), e);
+      throw StorageException.readFailed(meta.getName(), e);
     }
   }
 
@@ -109,7 +109,7 @@ final class LogFrame {
   }
 
   private InputStream decode(InputStream stored) throws IOException {
-    InputStream decrypted = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), keys, sealer);
+    InputStream decrypted = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), request, sealer);
     if (meta.getCompressionType() == CompressionType.UNKNOWN) {
       return decrypted;
     }

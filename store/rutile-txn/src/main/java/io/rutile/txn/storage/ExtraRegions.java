@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * immediately are opened, since the query holds a thread and a snapshot, and its client can fetch
  * the rest itself. Thread-safe.
  */
-public final class FurtherRegions {
+public final class ExtraRegions {
   private final RaftKv raftKv;
   private final ConcurrencyView concurrency;
 
-  FurtherRegions(RaftKv raftKv, ConcurrencyView concurrency) {
+  ExtraRegions(RaftKv raftKv, ConcurrencyView concurrency) {
     this.raftKv = raftKv;
     this.concurrency = concurrency;
   }

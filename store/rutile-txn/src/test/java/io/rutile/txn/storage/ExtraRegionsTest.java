@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests a query's access to regions other than its own. */
-class FurtherRegionsTest {
+class ExtraRegionsTest {
   private static final byte[] START = encoded("b");
   private static final byte[] END = encoded("p");
 
@@ -43,17 +43,17 @@ class FurtherRegionsTest {
     return opens(key, Context.getDefaultInstance());
   }
 
-  private FurtherRegions.Answer open(String key, Context context) {
+  private ExtraRegions.Answer open(String key, Context context) {
     KeyRange keys = new KeyRange(encoded("f"), encoded("h"));
     return store
         .storage()
-        .furtherRegions()
+        .extraRegions()
         .open(context, ReadSpec.at(store.tso()), encoded(key), keys);
   }
 
   /** Returns the start and end of the key range that the rejection covers. */
   private List<byte[]> refused(String key) {
-    FurtherRegions.Answer answer = open(key, Context.getDefaultInstance());
+    ExtraRegions.Answer answer = open(key, Context.getDefaultInstance());
     assertThat(answer.snapshot()).isNull();
     return List.of(answer.keys().start(), answer.keys().end());
   }

@@ -6,9 +6,9 @@ import java.util.concurrent.CompletionStage;
 
 /** Sends CheckLeader requests to other stores. */
 @FunctionalInterface
-public interface LeaderChecks {
+public interface CheckLeaderClient {
   /**
    * Asks a store to confirm that its peers still follow the given leaders. Times out after a few seconds.
    */
-  CompletionStage<CheckLeaderResponse> ask(long storeId, CheckLeaderRequest request);
+  CompletionStage<CheckLeaderResponse> checkLeader(long storeId, CheckLeaderRequest request);
 }

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Reintroduces scheduling bugs of release 0.4.0, and checks that {@link ClusterLife} detects each.
+ * Reintroduces scheduling bugs of release 0.4.0, and checks that {@link ClusterLifecycleSim} detects each.
  */
 @Tag("night")
-class ClusterLifeMutantTest {
+class ClusterLifecycleMutantTest {
   private static final String PD = "io.rutile.pd.";
   private static final String OPERATOR = PD + "schedule.operator.";
   private static final String REPORTER = "io.rutile.store.pd.RegionReporter";
@@ -68,7 +68,7 @@ class ClusterLifeMutantTest {
             "every interval counts",
             PD + "cluster.RegionReports",
             "intervalSeconds",
-            replaceBody(ClusterLifeMutantTest::reportedInterval)));
+            replaceBody(ClusterLifecycleMutantTest::reportedInterval)));
   }
 
   private static void reportedInterval(CodeBuilder code) {
@@ -97,7 +97,7 @@ class ClusterLifeMutantTest {
   private static void assertNoticed(String message, Mutant... mutants) {
     assertThatThrownBy(
             () -> {
-              Class<?> life = new Loader(List.of(mutants)).loadClass(ClusterLife.class.getName());
+              Class<?> life = new Loader(List.of(mutants)).loadClass(ClusterLifecycleSim.class.getName());
               Constructor<?> constructor =
                   life.getDeclaredConstructor(long.class, int.class, int.class);
               Method live = life.getDeclaredMethod("live");
@@ -105,7 +105,7 @@ class ClusterLifeMutantTest {
               live.setAccessible(true);
               for (long seed = FirstSeed.get(); seed < FirstSeed.get() + 20; seed++) {
                 live.invoke(
-                    constructor.newInstance(seed, ClusterLifeTest.STORES, ClusterLifeTest.REGIONS));
+                    constructor.newInstance(seed, ClusterLifecycleSimTest.STORES, ClusterLifecycleSimTest.REGIONS));
               }
             })
         .cause()

@@ -17,8 +17,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Measures a {@link ClusterLife}, and collects the goals that it misses. */
-final class LifeGoals {
+/** Measures a {@link ClusterLifecycleSim}, and collects the goals that it misses. */
+final class SchedulingGoals {
   /** Each goal has the highest value that passes. */
   enum Goal {
     /** These three are multiples of what the receivers' snapshot bandwidth allows. */
@@ -28,8 +28,8 @@ final class LifeGoals {
     /** A multiple of what the event needs. */
     BYTES_MOVED(1.2),
     /** These two count the commands sent during ten minutes in which nothing changes. */
-    SETTLED_ORDERS(0),
-    ORDERS_AFTER_FAILOVER(0),
+    IDLE_COMMANDS(0),
+    COMMANDS_AFTER_FAILOVER(0),
     /** These three compare the busiest store with the mean, ten minutes after a change. */
     LEADERS(1.1),
     READ_LOAD(1.25),
@@ -43,7 +43,7 @@ final class LifeGoals {
     /** Steadily written regions of which PD sees less than half the load. */
     UNSEEN_LOAD(0),
     /** From blocked work to a finding that names the obstacle. */
-    MINUTES_TO_FINDING(5),
+    MINUTES_TO_STALL_REPORT(5),
     /** Other work that PD reports as stalled. */
     STALLS(0);
 
@@ -81,7 +81,7 @@ final class LifeGoals {
   /**
    * @param stores a live view of the stores in service
    */
-  LifeGoals(PdSim sim, List<Long> stores) {
+  SchedulingGoals(PdSim sim, List<Long> stores) {
     this.sim = sim;
     this.stores = stores;
   }
@@ -189,7 +189,7 @@ final class LifeGoals {
       }
     });
     return stores.stream()
-        .collect(Collectors.groupingBy(store -> byZone ? ClusterLife.zone(store) : 0))
+        .collect(Collectors.groupingBy(store -> byZone ? ClusterLifecycleSim.zone(store) : 0))
         .values()
         .stream()
         .mapToDouble(group -> busiest(group, store -> loads.getOrDefault(store, 0.0)))

@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule;
 
 import io.rutile.pd.config.PdConfig;
-import io.rutile.pd.schedule.LifeGoals.Goal;
+import io.rutile.pd.schedule.SchedulingGoals.Goal;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
 import io.rutile.proto.metapb.StoreState;
@@ -20,9 +20,9 @@ import java.util.function.Predicate;
 /**
  * Simulates a month of a three-zone cluster with default settings. Each {@link Event} happens once,
  * in an order and on stores chosen by a seed, and the quiet days in between are skipped. {@link
- * LifeGoals} checks the outcome.
+ * SchedulingGoals} checks the outcome.
  */
-final class ClusterLife {
+final class ClusterLifecycleSim {
   private static final int ZONES = 3;
   private static final long MIB = 1 << 20;
   private static final int MINUTE = 60;
@@ -54,7 +54,7 @@ final class ClusterLife {
     PD_FAILOVER
   }
 
-  final LifeGoals goals;
+  final SchedulingGoals goals;
   private final PdSim sim;
   private final Random random;
   private final int idleTickMillis;
@@ -68,12 +68,12 @@ final class ClusterLife {
   private long lastStore;
   private long busySecond;
 
-  ClusterLife(long seed, int storeCount, int regionCount) {
+  ClusterLifecycleSim(long seed, int storeCount, int regionCount) {
     random = new Random(seed);
     sim =
         new PdSim(
             PdConfig.DEFAULT.with(Map.of("replication", Map.of("location-labels", "zone"))), seed);
-    goals = new LifeGoals(sim, stores);
+    goals = new SchedulingGoals(sim, stores);
     sim.heartbeatSeconds = MINUTE;
     sim.skipsIdleReports = true;
     sim.peerDownAfter = Duration.ofMinutes(10);
@@ -129,19 +129,19 @@ final class ClusterLife {
     }
   }
 
-  void live() {
-    live(Event.values().length);
+  void runEvents() {
+    runEvents(Event.values().length);
   }
 
   /** Runs only the first {@code eventCount} events. */
-  void live(int eventCount) {
+  void runEvents(int eventCount) {
     List<Event> events = new ArrayList<>(List.of(Event.values()));
     Collections.shuffle(events, random);
     run(MINUTE);
     settle();
     for (Event event : events.subList(0, eventCount)) {
       sim.skipSeconds(3 * DAY);
-      goals.record(Goal.SETTLED_ORDERS, ordersInTenMinutes());
+      goals.record(Goal.IDLE_COMMANDS, commandsInTenMinutes());
       goals.begin(event.name().toLowerCase(Locale.ROOT).replace('_', ' '));
       busySecond = sim.second();
       apply(event);
@@ -153,7 +153,7 @@ final class ClusterLife {
     }
   }
 
-  private int ordersInTenMinutes() {
+  private int commandsInTenMinutes() {
     int before = sim.orders;
     run(10 * MINUTE);
     return sim.orders - before;
@@ -185,7 +185,7 @@ final class ClusterLife {
         stores.remove(store);
         runUntil(
             "the store is down", 40 * MINUTE, () -> sim.image().isDown(sim.image().store(store)));
-        empty(store, Goal.REPAIR_TIME);
+        drain(store, Goal.REPAIR_TIME);
       }
       case LOST_ZONE -> {
         sim.dead.addAll(storesIn(random.nextInt(ZONES)));
@@ -198,11 +198,11 @@ final class ClusterLife {
         long store = spareStore();
         stores.remove(store);
         beginBlockedRemoval(store);
-        empty(store, Goal.REMOVAL_TIME);
+        drain(store, Goal.REMOVAL_TIME);
       }
       case PD_FAILOVER -> {
         sim.failOver();
-        goals.record(Goal.ORDERS_AFTER_FAILOVER, ordersInTenMinutes());
+        goals.record(Goal.COMMANDS_AFTER_FAILOVER, commandsInTenMinutes());
       }
     }
   }
@@ -284,7 +284,7 @@ final class ClusterLife {
             sim.scheduling.stalls().stream()
                 .anyMatch(stall ->
                     stall.storeId() == store && stall.obstacle().endsWith("store is busy")));
-    goals.record(Goal.MINUTES_TO_FINDING, (double) (sim.second() - began) / MINUTE);
+    goals.record(Goal.MINUTES_TO_STALL_REPORT, (double) (sim.second() - began) / MINUTE);
     sim.busy.clear();
     stores.forEach(sim::reportStore);
   }
@@ -294,9 +294,9 @@ final class ClusterLife {
     goals.checkBalance();
   }
 
-  private void empty(long store, Goal time) {
+  private void drain(long store, Goal time) {
     long bytes = sim.store(store).regionBytes;
-    double least =
+    double minSeconds =
         (double) bytes / storesIn(zone(store)).size() / sim.store(store).snapshotBytesPerSecond();
     long copied = sim.replicas.copiedBytes;
     long began = sim.second();
@@ -304,10 +304,10 @@ final class ClusterLife {
     sim.idleTickMillis = Math.min(1000, idleTickMillis / 7);
     runUntil(
         "store " + store + " is empty",
-        (long) (10 * least),
+        (long) (10 * minSeconds),
         () -> sim.store(store).regionCount == 0);
     sim.idleTickMillis = idleTickMillis;
-    goals.recordTime(time, sim.second() - began, least, bytes);
+    goals.recordTime(time, sim.second() - began, minSeconds, bytes);
     sim.setState(store, StoreState.Tombstone);
     sim.dead.add(store);
     rebalance();
