@@ -107,7 +107,7 @@ class BadInputTest {
       cluster.network().corruptSnapshots(false);
       assertThat(
               cluster.runUntil(() -> locateRegion(cluster, "a").getPendingPeersCount() == 0, 60 * SECOND))
-          .as("the snapshot comes again")
+          .as("the snapshot is resent")
           .isTrue();
       assertThat(cluster.store(1).regions()).hasSize(1);
       assertThat(client.get("a")).isEqualTo("1");

@@ -253,7 +253,7 @@ class StoreHealthTest {
     assertThat(stats(leader).getIsBusy()).isTrue();
     assertThat(stats(leader).getSlowScore()).isEqualTo(80);
     cluster.runNanos(30 * SECOND);
-    assertThat(stats(leader).getSlowScore()).as("no reason for a long eviction").isEqualTo(80);
+    assertThat(stats(leader).getSlowScore()).as("the score stays below the eviction threshold").isEqualTo(80);
 
     cluster.latency(leader).heal();
     assertThat(cluster.runUntil(() -> !stats(leader).getIsBusy(), 5 * SECOND)).isTrue();

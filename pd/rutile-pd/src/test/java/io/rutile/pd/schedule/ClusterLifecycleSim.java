@@ -278,7 +278,7 @@ final class ClusterLifecycleSim {
     goals.expectsStall = true;
     long began = sim.second();
     runUntil(
-        "PD names the obstacle",
+        "PD reports why the removal is stalled",
         10 * MINUTE,
         () ->
             sim.scheduling.stalls().stream()

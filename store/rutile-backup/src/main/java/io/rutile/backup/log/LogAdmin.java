@@ -67,7 +67,7 @@ public final class LogAdmin {
 
   private static LogBackupException alreadyExists(String name) {
     return new LogBackupException(
-        LogBackupException.Kind.IN_USE, "a log backup task exists already: " + name);
+        LogBackupException.Kind.IN_USE, "a log backup task already exists: " + name);
   }
 
   private static StreamBackupTaskInfo taskInfo(

@@ -26,10 +26,10 @@ final class SurgeryCommands {
         names = {"-r", "--regions"},
         split = ",",
         paramLabel = "ID",
-        description = "IDs of the regions to recover")
+        description = "IDs of the regions to select")
     @Nullable Set<Long> ids;
 
-    @Option(names = "--all-regions", description = "Recover all regions of the store")
+    @Option(names = "--all-regions", description = "Select all regions of the store")
     boolean all;
 
     /** Returns null for all regions. */

@@ -220,7 +220,7 @@ class BackupCommandTest {
         .contains("has no effect without --log.crypter.method");
     run(source, "log-backup", "start", log, method, key);
     assertThat(CommandRun.of("log-backup", "start", log, "--pd", source.endpoint()).err())
-        .contains("a log backup task exists already");
+        .contains("a log backup task already exists");
     for (int i = 0; i < 20; i++) {
       transfer(client, random);
     }
