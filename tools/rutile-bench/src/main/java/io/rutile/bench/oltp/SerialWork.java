@@ -22,11 +22,11 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
       Map.of(
           "lock: Raft log", Pattern.compile("LogWriter.turn|SegmentRaftLog.write"),
           "lock: staging",
-              Pattern.compile("Stag(edEngine|ingArea).(publish|makeRoom|afterDrain|store[_;])"),
+              Pattern.compile("StagedEngine.publish"),
           "lock: lock index", Pattern.compile("LockIndex.update"),
           "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),
           "lock: lock waits", Pattern.compile("LockManager[.$]"),
-          "lock: dead ranges", Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|learn)"));
+          "lock: dead ranges", Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|forget|learn)"));
 
   /** Pools whose threads can run any task, so that the busiest one is not a bottleneck. */
   private static final Pattern UNPINNED =
