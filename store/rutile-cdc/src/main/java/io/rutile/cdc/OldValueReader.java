@@ -97,7 +97,10 @@ final class OldValueReader implements AutoCloseable {
     return versions.seek(target);
   }
 
-  /** A GC fence at or below the timestamp means that a newer version existed and was garbage-collected. */
+  /**
+   * A GC fence at or below the timestamp means that a newer version existed and was
+   * garbage-collected.
+   */
   private LazyValue valueOf(byte[] encodedKey, long timestamp, Write write) {
     Long fence = write.gcFence();
     boolean fenced = fence != null && fence != 0 && Long.compareUnsigned(fence, timestamp) <= 0;

@@ -106,7 +106,8 @@ class BadInputTest {
       assertThat(cluster.store(1).failure()).isEmpty();
       cluster.network().corruptSnapshots(false);
       assertThat(
-              cluster.runUntil(() -> locateRegion(cluster, "a").getPendingPeersCount() == 0, 60 * SECOND))
+              cluster.runUntil(
+                  () -> locateRegion(cluster, "a").getPendingPeersCount() == 0, 60 * SECOND))
           .as("the snapshot is resent")
           .isTrue();
       assertThat(cluster.store(1).regions()).hasSize(1);

@@ -179,7 +179,9 @@ class StoreHealthTest {
     cluster.latency(leader).set(Io.LOG, 8 * SECOND);
     cluster.start(restarted);
     cluster.runNanos(5 * SECOND);
-    assertThat(cluster.log(restarted).lastIndex(regionId)).as("still being read").isLessThan(missing);
+    assertThat(cluster.log(restarted).lastIndex(regionId))
+        .as("still being read")
+        .isLessThan(missing);
     assertThat(client.get(KEY)).hasSize(1_000);
 
     cluster.latency(leader).heal();
@@ -253,7 +255,9 @@ class StoreHealthTest {
     assertThat(stats(leader).getIsBusy()).isTrue();
     assertThat(stats(leader).getSlowScore()).isEqualTo(80);
     cluster.runNanos(30 * SECOND);
-    assertThat(stats(leader).getSlowScore()).as("the score stays below the eviction threshold").isEqualTo(80);
+    assertThat(stats(leader).getSlowScore())
+        .as("the score stays below the eviction threshold")
+        .isEqualTo(80);
 
     cluster.latency(leader).heal();
     assertThat(cluster.runUntil(() -> !stats(leader).getIsBusy(), 5 * SECOND)).isTrue();

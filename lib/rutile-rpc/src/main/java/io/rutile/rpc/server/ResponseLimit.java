@@ -12,8 +12,12 @@ import io.rutile.base.memory.MemoryQuota;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses a large unary response before it is serialized, unless it fits into the server's quota. This suits services that answer from memory: their responses reference existing data, so they allocate little until they are serialized.
- * <p>Large responses may fill only three quarters of the quota, which leaves room for small calls. Thread-safe.
+ * Refuses a large unary response before it is serialized, unless it fits into the server's quota.
+ * This suits services that answer from memory: their responses reference existing data, so they
+ * allocate little until they are serialized.
+ *
+ * <p>Large responses may fill only three quarters of the quota, which leaves room for small calls.
+ * Thread-safe.
  */
 public final class ResponseLimit implements ServerInterceptor {
   private static final int LARGE_BYTES = 64 << 10;
@@ -35,7 +39,8 @@ public final class ResponseLimit implements ServerInterceptor {
   }
 
   /**
-   * Sends the response, or returns the error status. Synchronized because sending charges the quota, so the check and the send must be atomic.
+   * Sends the response, or returns the error status. Synchronized because sending charges the
+   * quota, so the check and the send must be atomic.
    */
   private synchronized @Nullable Status sendIfItFits(int bytes, Runnable send) {
     long limit = quota.limitBytes() / 4 * 3;

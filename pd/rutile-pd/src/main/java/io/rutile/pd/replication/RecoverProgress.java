@@ -9,7 +9,12 @@ import io.rutile.proto.replicationmodepb.RegionReplicationState;
 import java.util.List;
 
 /**
- * Tracks how many regions have caught up in DR auto-sync recovery, for one state ID. Regions before the cursor have caught up and cannot fall behind while the ID is unchanged, so they are not checked again. This requires every store to have the ID; otherwise a leader could still commit with a simple majority. Corruption is the exception: the owner starts over when a data center's copy is corrupt.
+ * Tracks how many regions have caught up in DR auto-sync recovery, for one state ID. Regions before
+ * the cursor have caught up and cannot fall behind while the ID is unchanged, so they are not
+ * checked again. This requires every store to have the ID; otherwise a leader could still commit
+ * with a simple majority. Corruption is the exception: the owner starts over when a data center's
+ * copy is corrupt.
+ *
  * <p>Guarded by its owner.
  */
 final class RecoverProgress {

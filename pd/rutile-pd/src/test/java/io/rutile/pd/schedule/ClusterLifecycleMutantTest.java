@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Reintroduces scheduling bugs of release 0.4.0, and checks that {@link ClusterLifecycleSim} detects each.
+ * Reintroduces scheduling bugs of release 0.4.0, and checks that {@link ClusterLifecycleSim}
+ * detects each.
  */
 @Tag("night")
 class ClusterLifecycleMutantTest {
@@ -97,15 +98,17 @@ class ClusterLifecycleMutantTest {
   private static void assertNoticed(String message, Mutant... mutants) {
     assertThatThrownBy(
             () -> {
-              Class<?> life = new Loader(List.of(mutants)).loadClass(ClusterLifecycleSim.class.getName());
+              Class<?> life =
+                  new Loader(List.of(mutants)).loadClass(ClusterLifecycleSim.class.getName());
               Constructor<?> constructor =
                   life.getDeclaredConstructor(long.class, int.class, int.class);
-              Method live = life.getDeclaredMethod("live");
+              Method live = life.getDeclaredMethod("runEvents");
               constructor.setAccessible(true);
               live.setAccessible(true);
               for (long seed = FirstSeed.get(); seed < FirstSeed.get() + 20; seed++) {
                 live.invoke(
-                    constructor.newInstance(seed, ClusterLifecycleSimTest.STORES, ClusterLifecycleSimTest.REGIONS));
+                    constructor.newInstance(
+                        seed, ClusterLifecycleSimTest.STORES, ClusterLifecycleSimTest.REGIONS));
               }
             })
         .cause()

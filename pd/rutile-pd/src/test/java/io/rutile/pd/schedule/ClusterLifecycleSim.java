@@ -35,7 +35,8 @@ final class ClusterLifecycleSim {
   private static final int STEP_MILLIS = 40;
 
   /**
-   * Maximum duration of a region patrol. A real PD takes 10 s, but that rate would dominate the test's CPU time.
+   * Maximum duration of a region patrol. A real PD takes 10 s, but that rate would dominate the
+   * test's CPU time.
    */
   private static final int PATROL_SECONDS = 7 * MINUTE;
 
@@ -216,9 +217,7 @@ final class ClusterLifecycleSim {
     return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
   }
 
-  /**
-   * Resizes a table, modeled as 5% of the regions (contiguous, at most 2,000).
-   */
+  /** Resizes a table, modeled as 5% of the regions (contiguous, at most 2,000). */
   private void resizeTable(LongUnaryOperator change) {
     int count = Math.min(2000, sim.regions.size() / 20);
     int first = random.nextInt(sim.regions.size() - count);

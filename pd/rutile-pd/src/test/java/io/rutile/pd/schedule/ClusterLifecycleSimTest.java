@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A simulated month of a cluster meets its {@link SchedulingGoals}. {@code -Drutile.stores} and {@code
- * -Drutile.regions} set its size, and {@code -Drutile.seeds} the number of runs. Each run is
+ * A simulated month of a cluster meets its {@link SchedulingGoals}. {@code -Drutile.stores} and
+ * {@code -Drutile.regions} set its size, and {@code -Drutile.seeds} the number of runs. Each run is
  * charted in {@code target/cluster-life-SEED.svg}.
  */
 @Tag("night")
@@ -32,7 +32,8 @@ class ClusterLifecycleSimTest {
   private static void runEvents(long seed, int stores, int regions) {
     ClusterLifecycleSim life = new ClusterLifecycleSim(seed, stores, regions);
     try {
-      life.runEvents(Long.getLong("rutile.night.seconds", 1) == 0 ? CI_EVENTS : Event.values().length);
+      life.runEvents(
+          Long.getLong("rutile.night.seconds", 1) == 0 ? CI_EVENTS : Event.values().length);
     } finally {
       System.out.printf(
           "RESULT ClusterLifecycleSim stores=%d regions=%d seed=%d %s%n",

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Draws a {@link ClusterLifecycleSim} as SVG: a panel for each measure, with a point for each simulated
- * minute.
+ * Draws a {@link ClusterLifecycleSim} as SVG: a panel for each measure, with a point for each
+ * simulated minute.
  */
 final class LifeChart {
   private static final int WIDTH = 1400;

@@ -16,7 +16,8 @@ public final class LogAdmin {
   private static final String TASK_NAME = "rutile";
 
   /**
-   * TTL of the initial service safe point. Limits how long GC is blocked if the tool dies before creating the task.
+   * TTL of the initial service safe point. Limits how long GC is blocked if the tool dies before
+   * creating the task.
    */
   private static final Duration STARTUP_TTL = Duration.ofMinutes(10);
 
@@ -31,7 +32,9 @@ public final class LogAdmin {
   }
 
   /**
-   * Starts a log backup of all keys. The service safe point is set before the task is created, so GC cannot overtake a slow first flush.
+   * Starts a log backup of all keys. The service safe point is set before the task is created, so
+   * GC cannot overtake a slow first flush.
+   *
    * @param cipher without a key, the log is not encrypted
    * @return the timestamp after which changes are logged
    */

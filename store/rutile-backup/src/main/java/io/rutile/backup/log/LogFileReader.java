@@ -58,7 +58,8 @@ final class LogFileReader {
   }
 
   /**
-   * @throws CorruptionException if the file's length or checksum does not match, or it cannot be decompressed
+   * @throws CorruptionException if the file's length or checksum does not match, or it cannot be
+   *     decompressed
    */
   void forEach(Consumer<LogEvent> visitor) {
     try {
@@ -109,7 +110,8 @@ final class LogFileReader {
   }
 
   private InputStream decode(InputStream stored) throws IOException {
-    InputStream decrypted = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), request, sealer);
+    InputStream decrypted =
+        LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), request, sealer);
     if (meta.getCompressionType() == CompressionType.UNKNOWN) {
       return decrypted;
     }

@@ -8,7 +8,9 @@ import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpClient;
 
-/** Monitors each upload attempt with an {@link UploadWatchdog}, so the SDK can retry a stalled one. */
+/**
+ * Monitors each upload attempt with an {@link UploadWatchdog}, so the SDK can retry a stalled one.
+ */
 record S3HttpClient(SdkHttpClient delegate, Duration stallTimeout) implements SdkHttpClient {
   @Override
   public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {

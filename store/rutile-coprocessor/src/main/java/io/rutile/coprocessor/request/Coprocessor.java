@@ -118,7 +118,8 @@ public final class Coprocessor {
     List<KeyRange> ranges = Lists.map(request.getRangesList(), TableRanges::fromProto);
     long startTs = request.getStartTs() == 0 ? fallbackTs : request.getStartTs();
     return storage.query(
-        new RegionRead(request, startTs, ranges, work.apply(ranges), extraRegions, clock, settings));
+        new RegionRead(
+            request, startTs, ranges, work.apply(ranges), extraRegions, clock, settings));
   }
 
   private Work query(Plan plan, Request request, List<KeyRange> ranges) {

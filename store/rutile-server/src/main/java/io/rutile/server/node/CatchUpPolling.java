@@ -61,7 +61,8 @@ final class CatchUpPolling implements AutoCloseable {
         id ->
             addresses
                 .of(id)
-                .thenCompose(_ -> calls.checkLeader(id, ping).handle((_, failure) -> failure == null));
+                .thenCompose(
+                    _ -> calls.checkLeader(id, ping).handle((_, failure) -> failure == null));
     this.newCheck = () -> new CatchUpCheck(store, clock, probe);
     this.check = newCheck.get();
     this.thread = Thread.ofPlatform().daemon().name("catch-up").start(this::run);

@@ -27,7 +27,8 @@ final class GrpcCheckLeaderClient implements CheckLeaderClient {
   }
 
   @Override
-  public CompletionStage<CheckLeaderResponse> checkLeader(long storeId, CheckLeaderRequest request) {
+  public CompletionStage<CheckLeaderResponse> checkLeader(
+      long storeId, CheckLeaderRequest request) {
     return addresses.of(storeId).thenCompose(target -> call(target, request));
   }
 

@@ -8,7 +8,8 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface CheckLeaderClient {
   /**
-   * Asks a store to confirm that its peers still follow the given leaders. Times out after a few seconds.
+   * Asks a store to confirm that its peers still follow the given leaders. Times out after a few
+   * seconds.
    */
   CompletionStage<CheckLeaderResponse> checkLeader(long storeId, CheckLeaderRequest request);
 }

@@ -12,9 +12,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Passes a merge target's catch-up request to the source peer, once it is initialized. If the source was
- * destroyed first, the target cannot apply the merge and needs a snapshot. Owned by: the sources'
- * store loop.
+ * Passes a merge target's catch-up request to the source peer, once it is initialized. If the
+ * source was destroyed first, the target cannot apply the merge and needs a snapshot. Owned by: the
+ * sources' store loop.
  */
 final class PendingMergeSources {
   private final StoreContext store;

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The settings that all raw requests of a store share.
+ *
  * @param format the storage format of the gate's API version
  * @param maxKeySize maximum size of a user key, in bytes ({@code storage.max-key-size})
  */
@@ -20,9 +21,7 @@ record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock 
     return TimeUnit.MILLISECONDS.toSeconds(clock.wallMillis());
   }
 
-  /**
-   * The start time of a new entry's TTL, in Unix seconds.
-   */
+  /** The start time of a new entry's TTL, in Unix seconds. */
   long ttlStartSeconds() {
     return TimeUnit.MILLISECONDS.toSeconds(TtlClock.startMillis(clock));
   }

@@ -300,7 +300,10 @@ public final class TxnStorage implements AutoCloseable {
     started.start(
         options.settings().apiVersion() == APIVersion.V2
             ? new RawCollector(
-                started.runtime(), options.raftKv(), leaderRegions.withRawKeys(), new RawVersionSweep())
+                started.runtime(),
+                options.raftKv(),
+                leaderRegions.withRawKeys(),
+                new RawVersionSweep())
             : GcJob.NONE);
     return started;
   }
@@ -318,7 +321,8 @@ public final class TxnStorage implements AutoCloseable {
     var limits =
         new RawExpiry.Limits(
             barriers, () -> options.oracle().allocate(1).thenApply(this::resolveRaw), maxPause);
-    worker.addJob(new RawExpiry(worker.runtime(), options.raftKv(), leaderRegions.withRawKeys(), limits));
+    worker.addJob(
+        new RawExpiry(worker.runtime(), options.raftKv(), leaderRegions.withRawKeys(), limits));
   }
 
   public RawKv raw() {
@@ -489,9 +493,7 @@ public final class TxnStorage implements AutoCloseable {
     lockManager.cancelRegion(regionId, RegionErrors.notLeader(regionId, null));
   }
 
-  /**
-   * Updates the scheduler's dynamic limits.
-   */
+  /** Updates the scheduler's dynamic limits. */
   public void setWriteLimits(long pendingWriteThreshold, long memoryQuota) {
     scheduler.setLimits(pendingWriteThreshold, memoryQuota);
   }

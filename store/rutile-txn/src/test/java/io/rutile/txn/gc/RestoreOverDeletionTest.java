@@ -26,7 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The compaction filter also sees range-deleted records. They must not cause it to drop older versions that were restored afterwards.
+ * The compaction filter also sees range-deleted records. They must not cause it to drop older
+ * versions that were restored afterwards.
  */
 class RestoreOverDeletionTest {
   /** Enough for a range tombstone. */

@@ -75,7 +75,8 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   }
 
   /**
-   * Cancels the stream if requests are pending and no response has arrived for too long. Call this once a second.
+   * Cancels the stream if requests are pending and no response has arrived for too long. Call this
+   * once a second.
    */
   void checkSilence() {
     synchronized (requests) {

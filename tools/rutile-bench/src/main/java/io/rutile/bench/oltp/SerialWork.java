@@ -21,12 +21,12 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
   private static final Map<String, Pattern> LOCKS =
       Map.of(
           "lock: Raft log", Pattern.compile("LogWriter.turn|SegmentRaftLog.write"),
-          "lock: staging",
-              Pattern.compile("StagedEngine.publish"),
+          "lock: staging", Pattern.compile("StagedEngine.publish"),
           "lock: lock index", Pattern.compile("LockIndex.update"),
           "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),
           "lock: lock waits", Pattern.compile("LockManager[.$]"),
-          "lock: dead ranges", Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|forget|learn)"));
+          "lock: dead ranges",
+              Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|forget|learn)"));
 
   /** Pools whose threads can run any task, so that the busiest one is not a bottleneck. */
   private static final Pattern UNPINNED =

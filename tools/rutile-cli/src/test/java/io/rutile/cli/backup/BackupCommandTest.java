@@ -186,8 +186,10 @@ class BackupCommandTest {
         assertThat(restored).hasSize(ACCOUNTS).isEqualTo(balances(source, timestamp));
         assertThat(restored.values().stream().mapToInt(i -> i).sum()).isEqualTo(ACCOUNTS * START);
       }
-      assertThat(withRetries(() -> target.db().snapshot(fullTs).get(Bytes.of("closed")))).isPresent();
-      assertThat(withRetries(() -> target.db().snapshot(laterTs).get(Bytes.of("closed")))).isEmpty();
+      assertThat(withRetries(() -> target.db().snapshot(fullTs).get(Bytes.of("closed"))))
+          .isPresent();
+      assertThat(withRetries(() -> target.db().snapshot(laterTs).get(Bytes.of("closed"))))
+          .isEmpty();
       assertThat(PdClient.await(target.pdClient().scanRegions(new byte[0], new byte[0], 0)))
           .as("a region for each part of the backup")
           .hasSizeGreaterThan(1);

@@ -310,7 +310,8 @@ public final class OneNode implements AutoCloseable {
 
     private Client(ChannelOptions options) {
       channels = new ChannelPool(options);
-      pdClient = GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), LONG_TIMEOUT);
+      pdClient =
+          GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), LONG_TIMEOUT);
       cluster = new Cluster(channels, pdClient, Clock.system());
       raw = new RawOps(new Router(cluster, Keyspace.RAW_V1), LONG_TIMEOUT, false);
     }

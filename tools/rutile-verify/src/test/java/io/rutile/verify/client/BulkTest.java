@@ -219,7 +219,8 @@ class BulkTest {
   @ValueSource(booleans = {false, true})
   void theCallerMayOccupyTheClientsExecutor(boolean raw) throws Exception {
     ExecutorService only = Executors.newSingleThreadExecutor();
-    try (Rutile own = cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT").withExecutor(only))) {
+    try (Rutile own =
+        cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT").withExecutor(only))) {
       Bulk bulk = raw ? Bulk.ofRaw(own) : Bulk.of(own);
 
       Future<Long> deleted =
@@ -261,7 +262,8 @@ class BulkTest {
     try (Gateway gateway = Gateway.start(config);
         Rutile remote =
             Rutile.connect(
-                "127.0.0.1:" + gateway.port(), OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("staging"))) {
+                "127.0.0.1:" + gateway.port(),
+                OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("staging"))) {
       Bulk.of(remote).importFrom(input(rows));
 
       String exported = exported(Bulk.of(remote).withProgress(_ -> held.addAll(holds(true))));

@@ -330,7 +330,8 @@ class OutcomeTest {
     try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
     }
-    for (ClientOptions other : List.of(OneNode.LONG_TIMEOUT_OPTIONS, OPTIONS.withKeyspace("shop"))) {
+    for (ClientOptions other :
+        List.of(OneNode.LONG_TIMEOUT_OPTIONS, OPTIONS.withKeyspace("shop"))) {
       try (Rutile elsewhere = cluster.connect(other)) {
         assertThatIllegalArgumentException()
             .isThrownBy(() -> elsewhere.outcome(token))

@@ -125,7 +125,8 @@ final class CrashRun {
   }
 
   /**
-   * Retries the request until {@code unmetCondition} returns null. On timeout, fails with its last message.
+   * Retries the request until {@code unmetCondition} returns null. On timeout, fails with its last
+   * message.
    */
   void await(Supplier<@Nullable String> unmetCondition, Runnable request) {
     long deadline = now() + TIMEOUT_NANOS;

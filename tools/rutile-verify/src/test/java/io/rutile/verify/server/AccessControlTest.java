@@ -109,7 +109,8 @@ class AccessControlTest {
   }
 
   /**
-   * Waits for a new cluster's initial split. After that, all keys of these tests are in the first region.
+   * Waits for a new cluster's initial split. After that, all keys of these tests are in the first
+   * region.
    */
   private static void awaitFirstRegion() throws Exception {
     var lookups = PDGrpc.newBlockingStub(cluster.as("alice").to(pd.clientUrl()));
@@ -440,7 +441,8 @@ class AccessControlTest {
   }
 
   /**
-   * Whether any port serves the RPC. Asserts that each one that does denies the caller and names it in the error.
+   * Whether any port serves the RPC. Asserts that each one that does denies the caller and names it
+   * in the error.
    */
   private static boolean isRefused(String caller, String rpc, Message request) throws Exception {
     boolean refused = false;

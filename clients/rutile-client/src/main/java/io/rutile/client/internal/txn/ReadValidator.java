@@ -34,12 +34,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Proves that nothing a prewritten transaction has read changes between its start ts and one commit ts, as {@code specs/Serializable.tla} specifies. In each region that it has read:
+ * Proves that nothing a prewritten transaction has read changes between its start ts and one commit
+ * ts, as {@code specs/Serializable.tla} specifies. In each region that it has read:
+ *
  * <ol>
- * <li>A read at the commit ts raises {@code max_ts}, so that a later 1PC or async commit lands above it. A later 2PC does so anyway, and a new leader takes {@code max_ts} from the TSO.
- * <li>An {@code RCCheckTS} read at the start ts fails on any lock and any newer record. Unlike a comparison of values, it notices a key that was restored, or inserted and deleted. It also fails on lock and rollback records and on versions above the commit ts, which costs a retry.
+ *   <li>A read at the commit ts raises {@code max_ts}, so that a later 1PC or async commit lands
+ *       above it. A later 2PC does so anyway, and a new leader takes {@code max_ts} from the TSO.
+ *   <li>An {@code RCCheckTS} read at the start ts fails on any lock and any newer record. Unlike a
+ *       comparison of values, it notices a key that was restored, or inserted and deleted. It also
+ *       fails on lock and rollback records and on versions above the commit ts, which costs a
+ *       retry.
  * </ol>
- * <p>A lock is ignored if it can only commit above the commit ts. Otherwise, like a prewrite, the validator waits for an older transaction and aborts for a younger one. The older transaction's rollback record is below the younger one's start ts, so the younger one can still commit.
+ *
+ * <p>A lock is ignored if it can only commit above the commit ts. Otherwise, like a prewrite, the
+ * validator waits for an older transaction and aborts for a younger one. The older transaction's
+ * rollback record is below the younger one's start ts, so the younger one can still commit.
+ *
  * <p>Used once. Thread-safe.
  */
 final class ReadValidator {
@@ -125,7 +135,8 @@ final class ReadValidator {
                     backoff))
         .thenCompose(response ->
             Futures.ifPresent(
-                response, r -> handleCheckResponse(route, r.getError(), r.getPairsList(), backoff)));
+                response,
+                r -> handleCheckResponse(route, r.getError(), r.getPairsList(), backoff)));
   }
 
   private <A> CompletableFuture<Optional<A>> afterRaisingMaxTs(
@@ -162,7 +173,8 @@ final class ReadValidator {
   }
 
   /**
-   * Returns the pairs if the check passed. If it hit locks, resolves or waits for them and returns empty, so that the caller retries.
+   * Returns the pairs if the check passed. If it hit locks, resolves or waits for them and returns
+   * empty, so that the caller retries.
    */
   private CompletableFuture<Optional<List<KvPair>>> handleCheckResponse(
       Route route, KeyError responseError, List<KvPair> pairs, Backoff backoff) {
@@ -190,7 +202,9 @@ final class ReadValidator {
   }
 
   /**
-   * The check reports a lock without its TTL or min_commit_ts, so its key is read at the commit ts. A lock that does not block that read either commits above the commit ts or is already gone. If it was committed, the next check of its key fails.
+   * The check reports a lock without its TTL or min_commit_ts, so its key is read at the commit ts.
+   * A lock that does not block that read either commits above the commit ts or is already gone. If
+   * it was committed, the next check of its key fails.
    */
   private CompletableFuture<?> clearLocks(Route route, List<WriteConflict> locks, Backoff backoff) {
     BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setVersion(commitTs);

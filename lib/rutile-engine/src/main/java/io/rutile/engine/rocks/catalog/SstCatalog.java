@@ -79,7 +79,8 @@ public final class SstCatalog {
   private final Map<Integer, List<byte[]>> pageEnds = new ConcurrentHashMap<>();
 
   /** Least recently used first. Guarded by {@code this}. */
-  private final LinkedHashMap<String, CachedProperties> byName = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<String, CachedProperties> byName =
+      new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * @param readerOptions creates options with the database's environment, which the catalog frees
@@ -114,7 +115,8 @@ public final class SstCatalog {
   }
 
   /**
-   * The files above the last level. Listing files holds the DB mutex and blocks new snapshots, so this lists them in pages. The page boundaries come from the previous call.
+   * The files above the last level. Listing files holds the DB mutex and blocks new snapshots, so
+   * this lists them in pages. The page boundaries come from the previous call.
    */
   public List<Sst> upperLevels(ColumnFamilyHandle cf) {
     Map<String, Sst> files = new HashMap<>();
@@ -138,7 +140,8 @@ public final class SstCatalog {
   }
 
   /**
-   * Returns a summary with the file's estimated compression ratio within [start, end). This is the whole file's summary unless compression varies widely within the file.
+   * Returns a summary with the file's estimated compression ratio within [start, end). This is the
+   * whole file's summary unless compression varies widely within the file.
    */
   public SstSummary typical(Sst file, byte[] start, byte[] end) {
     SstSummary whole = summary(file.name());
@@ -229,7 +232,8 @@ public final class SstCatalog {
   }
 
   /**
-   * Opens the file directly, because RocksJava's {@code getPropertiesOfTablesInRange} returns an object of the wrong class.
+   * Opens the file directly, because RocksJava's {@code getPropertiesOfTablesInRange} returns an
+   * object of the wrong class.
    */
   private <T> @Nullable T read(String name, FileRead<T> read) {
     try (Options options = readerOptions.get();

@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable set of placement rules, indexed by key range.
- * <p>The rules' bounds cut the key space into segments, within which the same rules apply. The rules are sorted by group and index. An overriding rule drops the earlier ones of its group, and an overriding group drops all earlier groups. A region that spans a boundary has no rules until the split checker has split it there.
+ *
+ * <p>The rules' bounds cut the key space into segments, within which the same rules apply. The
+ * rules are sorted by group and index. An overriding rule drops the earlier ones of its group, and
+ * an overriding group drops all earlier groups. A region that spans a boundary has no rules until
+ * the split checker has split it there.
  */
 public final class RuleSet {
   public static final RuleSet EMPTY = new RuleSet(List.of(), Map.of());
@@ -157,7 +161,9 @@ public final class RuleSet {
 
   /** The rules that apply to a region; none while it spans a rule boundary. */
   public List<PlacementRule> of(RegionInfo region) {
-    return uniform != null ? uniform : applyOverrides(index.around(region.startKey(), region.endKey()));
+    return uniform != null
+        ? uniform
+        : applyOverrides(index.around(region.startKey(), region.endKey()));
   }
 
   /** Boundaries of rules strictly between two keys; an empty end is unbounded. */
