@@ -56,6 +56,9 @@ final class ExportCommand extends KvSubcommand {
           file == null ? bulk.exportTo(streams().out(), range) : bulk.exportTo(file, range);
       String asOf = raw ? "" : " as of timestamp " + export.timestamp().orElseThrow();
       printErr(progress.describe(export.entries()) + asOf + ".");
+      if (export.entries() == 0) {
+        printErr("No keys matched, so the export is empty." + keys.tupleHint(this));
+      }
     }
     return ExitCode.OK;
   }

@@ -195,6 +195,10 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
     return value;
   }
 
+  final boolean readsTuples() {
+    return input == Encoding.TUPLE;
+  }
+
   final boolean hasKeyspace() {
     return keyspace != null;
   }

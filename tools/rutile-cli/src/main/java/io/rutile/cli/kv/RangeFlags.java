@@ -2,6 +2,8 @@ package io.rutile.cli.kv;
 
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
+import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -29,5 +31,13 @@ final class RangeFlags {
       throw command.usageError("--from must not be above --to, even in a reverse scan");
     }
     return Range.of(start, end);
+  }
+
+  /** Returns advice for a range that matched nothing, if it may have been meant as a tuple. */
+  String tupleHint(KvSubcommand command) {
+    List<String> given = Stream.of(prefix, from, to).filter(key -> !key.isEmpty()).toList();
+    return given.isEmpty() || (command.readsTuples() && given.getFirst().startsWith("("))
+        ? ""
+        : " If the keys are tuples, as in a Subspace, select them like this: '(\"name\")' -i tuple";
   }
 }

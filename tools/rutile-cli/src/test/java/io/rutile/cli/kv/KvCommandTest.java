@@ -127,6 +127,26 @@ class KvCommandTest {
   }
 
   @Test
+  void anEmptyExportSaysSoAndHintsAtTuples() {
+    kv("put (\"tix\",1) sold -i tuple");
+
+    assertThat(kv("export (\"tix\") -i tuple")).contains("sold");
+    assertThat(stderr.toString()).doesNotContain("No keys matched");
+    assertThat(kv("export (\"none\") -i tuple")).isEmpty();
+    assertThat(stderr.toString()).contains("No keys matched").doesNotContain("-i tuple");
+    assertThat(kv("export tix")).isEmpty();
+    assertThat(stderr.toString()).contains("'(\"name\")' -i tuple");
+  }
+
+  @Test
+  void printsACounterInHex() {
+    try (Rutile db = Rutile.connect(cluster.endpoint())) {
+      db.update(tx -> tx.add(Bytes.of("counter"), 42));
+    }
+    assertThat(kv("get counter -o hex")).isEqualTo("000000000000002a\n");
+  }
+
+  @Test
   void readsThePast() {
     try (Rutile db = Rutile.connect(cluster.endpoint())) {
       kv("put past old");
