@@ -87,7 +87,7 @@ record Calls(Executor executor) {
           ? other
           : new CompletionException(unwrapped);
     }
-    String message = String.valueOf(e.getMessage());
+    String message = withTuple(String.valueOf(e.getMessage()), e.key());
     RuntimeException translated =
         switch (e.kind()) {
           case CONFLICT, DEADLOCK -> new ConflictException(message);
@@ -106,6 +106,26 @@ record Calls(Executor executor) {
     }
     translated.initCause(e.getCause());
     return translated;
+  }
+
+  /**
+   * Adds the tuple after a quoted key that packs one. It must start with a string, because many
+   * binary keys are valid tuples by accident.
+   */
+  private static String withTuple(String message, byte @Nullable [] key) {
+    if (key == null) {
+      return message;
+    }
+    Tuple tuple;
+    try {
+      tuple = TupleCodec.decode(key);
+    } catch (IllegalArgumentException notATuple) {
+      return message;
+    }
+    String quoted = "\"" + Bytes.wrap(key) + "\"";
+    return tuple.size() > 0 && tuple.get(0) instanceof String
+        ? message.replace(quoted, quoted + " = " + tuple)
+        : message;
   }
 
   static List<byte[]> arrays(Collection<Bytes> keys) {

@@ -21,7 +21,10 @@ public final class UndeterminedException extends RutileClientException {
   }
 
   UndeterminedException(String message, @Nullable String token) {
-    super(message);
+    super(
+        token == null
+            ? message
+            : message + "; to find out in Java, pass the exception's token() to Rutile.outcome");
     this.token = token;
   }
 

@@ -20,6 +20,7 @@ import io.rutile.proto.kvrpcpb.BatchGetResponse;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
@@ -29,6 +30,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -346,10 +349,11 @@ class RutileTest {
 
     assertThatThrownBy(() -> db.raw().put(KEY, KEY))
         .isInstanceOfSatisfying(UndeterminedException.class, e -> assertThat(e.token()).isEmpty())
+        .hasMessageNotContaining("token()")
         .hasMessageContaining("PERMISSION_DENIED");
     assertThatThrownBy(() -> db.update(txn -> txn.put(KEY, KEY)))
-        .isInstanceOfSatisfying(
-            UndeterminedException.class, e -> assertThat(e.token()).isPresent());
+        .isInstanceOfSatisfying(UndeterminedException.class, e -> assertThat(e.token()).isPresent())
+        .hasMessageEndingWith("token() to Rutile.outcome");
     assertThatThrownBy(() -> db.update(txn -> txn.getForUpdate(KEY)))
         .isInstanceOf(PermissionDeniedException.class);
   }
@@ -449,6 +453,55 @@ class RutileTest {
     assertThatThrownBy(() -> db.snapshot().get(KEY))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("storage.enable-ttl");
+  }
+
+  @Test
+  void anErrorAlsoPrintsAKeyAsATupleIfThatStartsWithAString() {
+    assertThatThrownBy(() -> overflow(Subspace.of("tix").key(7)))
+        .hasMessageContaining("key \"\\x02tix\\x00\\x15\\x07\" = (\"tix\", 7): ");
+    for (Bytes key : List.of(KEY, Tuple.of(7).pack(), Bytes.fromHex("0274"))) {
+      assertThatThrownBy(() -> overflow(key)).hasMessageContaining("key \"" + key + "\": ");
+    }
+  }
+
+  private void overflow(Bytes key) {
+    db.update(txn -> {
+      txn.add(key, Long.MAX_VALUE);
+      txn.add(key, 1);
+    });
+  }
+
+  @Test
+  void aScanThatCannotApplyAnIncrementFailsAgainInsteadOfSkippingThePage() {
+    ByteString key = ByteString.copyFrom(KEY.toByteArray());
+    ScanResponse.Builder page =
+        ScanResponse.newBuilder().addPairs(KvPair.newBuilder().setKey(key).setValue(key));
+    try (Transaction txn = db.begin()) {
+      txn.add(KEY, 1);
+      once(completedFuture(Response.newBuilder().setScan(page)));
+      Iterator<KeyValue> entries = txn.scan(Range.prefix(KEY)).iterator();
+
+      assertThatThrownBy(entries::hasNext).hasMessageContaining("a counter has 8 bytes");
+      assertThatThrownBy(entries::hasNext).hasMessageContaining("a counter has 8 bytes");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, check that it is running", "false, connect through `rutile gateway`"})
+  void aGatewayIsRecommendedOnlyUntilAStoreHasAnswered(boolean answered, String advice) {
+    String notAdvertised = cluster.address().replace("127.0.0.1", "localhost");
+    try (Rutile client =
+        Rutile.connect(notAdvertised, ClientOptions.DEFAULT.withConnectTimeout(TIMEOUT))) {
+      if (answered) {
+        client.raw().get(KEY);
+      }
+      cluster.close();
+      RawKv raw = client.raw().withTimeout(Duration.ofMillis(200));
+
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(() -> assertThatThrownBy(() -> raw.get(KEY)).hasMessageContaining(advice));
+    }
   }
 
   /** Like a gateway, the scripted cluster has PD and the stores at the address that was dialed. */

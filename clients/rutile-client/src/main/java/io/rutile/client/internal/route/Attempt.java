@@ -111,6 +111,7 @@ final class Attempt<Q extends MessageLite, A> {
   }
 
   private CompletableFuture<Optional<A>> onResponse(ServerTarget store, A response) {
+    router.cluster().onStoreResponse();
     Error error = rpc.regionError(response);
     if (error == null) {
       return Futures.finish(response);

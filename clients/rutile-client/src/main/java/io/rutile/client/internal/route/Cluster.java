@@ -39,6 +39,7 @@ public final class Cluster {
   private final Set<CompletableFuture<?>> background = ConcurrentHashMap.newKeySet();
   private final AtomicLong latestTimestamp = new AtomicLong();
   private volatile boolean closed;
+  private volatile boolean storeHasAnswered;
 
   /** A cluster that is reached by unary calls, and so needs no closing. */
   public Cluster(ChannelPool channels, PdClient pd, Clock clock) {
@@ -143,12 +144,20 @@ public final class Cluster {
 
   /**
    * Returns advice for an unreachable address. One that the application supplied cannot be wrongly
-   * advertised, and may already be a gateway's.
+   * advertised, and may already be a gateway's. Once a store has answered, the client is known to
+   * reach advertised addresses, so an outage is the likely cause.
    */
   String remedy(String address, String ifAdvertised) {
-    return endpoints.contains(ChannelPool.withoutScheme(address))
-        ? "; check that the gateway or PD member at that address is running"
-        : ifAdvertised;
+    if (endpoints.contains(ChannelPool.withoutScheme(address))) {
+      return "; check that the gateway or PD member at that address is running";
+    }
+    return storeHasAnswered ? "; check that it is running" : ifAdvertised;
+  }
+
+  void onStoreResponse() {
+    if (!storeHasAnswered) { // Keeps the hot path from writing to a shared cache line.
+      storeHasAnswered = true;
+    }
   }
 
   /** Lets {@link #close} wait for work whose caller does not, such as committing secondary keys. */

@@ -30,6 +30,9 @@ final class OverlayCursor implements Cursor {
 
   private long remaining;
 
+  /** Stays set if merging throws, so that another attempt does not skip the page. */
+  private Optional<List<Entry>> unmerged = Optional.empty();
+
   private OverlayCursor(
       Cursor stored,
       NavigableMap<byte[], Optional<byte[]>> own,
@@ -74,10 +77,13 @@ final class OverlayCursor implements Cursor {
     if (remaining == 0) {
       return completedFuture(List.of());
     }
-    return stored
-        .nextPage()
+    return unmerged
+        .map(CompletableFuture::completedFuture)
+        .orElseGet(stored::nextPage)
         .thenCompose(page -> {
+          unmerged = Optional.of(page);
           List<Entry> merged = merge(page);
+          unmerged = Optional.empty();
           return merged.isEmpty() && !page.isEmpty() ? nextPage() : completedFuture(merged);
         });
   }
@@ -87,7 +93,6 @@ final class OverlayCursor implements Cursor {
     NavigableMap<byte[], Optional<byte[]>> covered =
         page.isEmpty() ? own : own.headMap(page.get(page.size() - 1).key(), true);
     NavigableMap<byte[], Optional<byte[]>> all = new TreeMap<>(covered);
-    covered.clear();
     for (Entry entry : page) {
       Optional<byte[]> value = Optional.of(entry.value());
       Long delta = keysOnly ? null : increments.get(entry.key());
@@ -97,6 +102,7 @@ final class OverlayCursor implements Cursor {
         all.put(entry.key(), Optional.of(Counters.plus(entry.key(), value, delta)));
       }
     }
+    covered.clear();
     List<Entry> merged = new ArrayList<>();
     all.forEach((key, value) -> {
       if (value.isPresent() && merged.size() < remaining) {
