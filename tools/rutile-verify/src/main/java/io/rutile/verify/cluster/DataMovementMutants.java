@@ -45,12 +45,12 @@ public final class DataMovementMutants {
   public static List<Fault> all() {
     return List.of(
         new Fault(cancelledScanIsDone(), "passed a change", 7),
-        new Fault(overflowIsDropped(), "passed a change", 6),
+        new Fault(overflowIsDropped(), "passed a change", 7),
         new Fault(gcIsNotHeld(), "stopped without a reason", 2),
-        new Fault(scanIgnoresGc(), "passed a change", 4),
+        new Fault(scanIgnoresGc(), "passed a change", 5),
         new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
         new Fault(abandonedLockStays(), "does not catch up", 1),
-        new Fault(ingestIsNotRecorded(), "LOG_RESTORE", 1),
+        new Fault(ingestIsNotRecorded(), "LOG_RESTORE", 6),
         new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
         new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
         new Fault(watchPassesFlashback(), "arrived after resolved ts", 9),
