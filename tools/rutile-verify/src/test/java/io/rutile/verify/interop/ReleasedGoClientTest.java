@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleasedGoClientTest {
   private static final int STORES = 3;
   private static final String PREFIX = "commits/";
-  private static final Duration IMPATIENT = Duration.ofSeconds(2);
-  private static final Duration LONG_TIMEOUT_OPTIONS = Duration.ofSeconds(60);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
 
   /** A leader keeps proposing for long enough after a fault that the paused requests reach it. */
   private static final String TIMERS =
@@ -54,20 +54,20 @@ class ReleasedGoClientTest {
       cluster.await("three replicas", () -> connections.replicated(STORES));
       Rounds rounds = new Rounds(cluster, connections, List.of(batch, unary));
 
-      assertThat(rounds.run("healthy", LONG_TIMEOUT_OPTIONS, _ -> {}))
+      assertThat(rounds.run("healthy", LONG_TIMEOUT, _ -> {}))
           .containsOnly(Outcome.COMMITTED);
       // The followers get the entries, which commit after the clients have given up.
       assertThat(
               rounds.run(
-                  "no-quorum", IMPATIENT, leader -> stall(cluster, (from, _) -> from != leader)))
+                  "no-quorum", SHORT_TIMEOUT, leader -> stall(cluster, (from, _) -> from != leader)))
           .contains(Outcome.UNDETERMINED);
       // The followers get the entries and elect a leader, to which the clients resend them.
       assertThat(
               rounds.run(
-                  "deaf", LONG_TIMEOUT_OPTIONS, leader -> stall(cluster, (_, to) -> to == leader)))
+                  "deaf", LONG_TIMEOUT, leader -> stall(cluster, (_, to) -> to == leader)))
           .contains(Outcome.COMMITTED)
           .doesNotContain(Outcome.UNDETERMINED);
-      assertThat(rounds.run("killed", LONG_TIMEOUT_OPTIONS, cluster::kill))
+      assertThat(rounds.run("killed", LONG_TIMEOUT, cluster::kill))
           .contains(Outcome.COMMITTED)
           .doesNotContain(Outcome.UNDETERMINED);
     }
