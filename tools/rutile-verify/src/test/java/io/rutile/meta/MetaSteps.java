@@ -71,7 +71,10 @@ public final class MetaSteps implements MetaSim.Listener {
     last = to;
   }
 
-  /** The specification has members 1 to 16, while each attempt to add one takes a new ID. */
+  /**
+   * The specification numbers its members 1 to 16, whereas each attempt to add a member uses a new
+   * ID.
+   */
   private int number(long member) {
     return numbers.computeIfAbsent(member, _ -> numbers.size() + 1);
   }

@@ -38,7 +38,7 @@ public final class DependencyChecker {
     WRITE_WRITE,
     WRITE_READ,
     READ_WRITE,
-    /** The first found no value, and the second wrote the key. */
+    /** The first transaction found no value, and the second wrote the key. */
     ABSENT_WRITE
   }
 
@@ -76,7 +76,7 @@ public final class DependencyChecker {
     }
   }
 
-  /** The cycles, which are found lazily; none for a serializable history. */
+  /** Returns the cycles, which are found lazily. A serializable history has none. */
   public static Stream<Cycle> cycles(Collection<Node> history) {
     DependencyChecker graph = new DependencyChecker(history);
     return graph.outgoing.stream()

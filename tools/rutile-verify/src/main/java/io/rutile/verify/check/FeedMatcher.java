@@ -37,7 +37,7 @@ public final class FeedMatcher {
   private long resolvedTs;
 
   /**
-   * @param checkpointTs the subscription asked for changes above it
+   * @param checkpointTs the subscription asked for changes above this timestamp
    * @param committed receives each change with its commit ts, value and old value
    */
   public FeedMatcher(long checkpointTs, Consumer<Row> committed, Consumer<String> violations) {
@@ -71,7 +71,7 @@ public final class FeedMatcher {
 
   private void prewrite(Row row) {
     requireUnlocked(row);
-    // TiCDC takes a repeated prewrite without a value for a heartbeat.
+    // TiCDC treats a repeated prewrite without a value as a heartbeat.
     prewrites.merge(
         Lock.of(row), row, (old, repeated) -> row.getValue().isEmpty() ? old : repeated);
   }

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks availability by writing across the key space during faults. A region must serve again if a
- * majority of its voters is healthy. It must also if it has served since the last store went down,
- * because then only a membership change can have taken its quorum.
+ * majority of its voters is healthy. It must also serve again if it has served since the last store
+ * went down, because then only a membership change can have cost it its quorum.
  */
 final class AvailabilityChecker {
   static final long OUTAGE_NANOS_MAX = 60 * SimWorld.SECOND;
@@ -36,7 +36,7 @@ final class AvailabilityChecker {
   private final SimWorld world;
   private final SimCluster cluster;
 
-  /** By key, the newest region that any store has applied. */
+  /** For each probe key, the newest version of its region that any store has applied. */
   private final Map<String, Region> regions = new HashMap<>();
 
   private long crashes;

@@ -66,7 +66,7 @@ final class BackupOperator {
   private final List<Chain> chains = new ArrayList<>();
   private final Map<Table, Taken> rawBackups = new HashMap<>();
 
-  /** Whether GC waits for the next incremental backup. */
+  /** Whether GC is held back until the next incremental backup. */
   private final boolean holdsBase;
 
   private long heldTs;
@@ -131,7 +131,10 @@ final class BackupOperator {
         });
   }
 
-  /** A run whose last write failed may still have completed the backup. */
+  /**
+   * Runs the backup, unless an earlier attempt completed it even though its last write reported a
+   * failure.
+   */
   private long runOrFind(BackupCoordinator coordinator, BackupSpec spec, String folder) {
     byte[] meta = source.bucket.peek(folder + "/backupmeta");
     if (meta == null) {

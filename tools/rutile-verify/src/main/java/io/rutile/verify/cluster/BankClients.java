@@ -47,7 +47,8 @@ final class BankClients implements SimGarbage.Clients {
   private final List<String> wrong = new ArrayList<>();
 
   /**
-   * The accounts of the latest transfer to begin its commit, until the racing reader takes them.
+   * The accounts of the transfer that most recently began to commit. The racing reader clears the
+   * list when it takes them.
    */
   private List<String> committing = List.of();
 
@@ -144,8 +145,8 @@ final class BankClients implements SimGarbage.Clients {
   }
 
   /**
-   * Starts a client that reads the accounts of a transfer during its commit. Its locks are then
-   * briefly only in the leaders' memory, which follower reads must check.
+   * Starts a client that reads the accounts of a transfer during its commit. The transfer's locks
+   * then exist briefly only in the leaders' memory, and follower reads must check them there.
    */
   void startShortReads(SplittableRandom random, long untilNanos) {
     world.start(

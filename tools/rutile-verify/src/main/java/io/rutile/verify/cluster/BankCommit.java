@@ -118,7 +118,7 @@ final class BankCommit {
     return maybeCommitted;
   }
 
-  /** Whether it has fallen back to another kind of commit. */
+  /** Whether the transaction has fallen back to another commit protocol. */
   boolean hasChangedKind() {
     return kind != plannedKind;
   }

@@ -27,7 +27,7 @@ final class ClusterFaults {
   private static final int REPLICAS = 3;
   private static final int MAX_REGIONS = 10;
 
-  /** More than an election timeout, so that the others can elect a leader. */
+  /** Longer than an election timeout, so that the other peers can elect a leader. */
   private static final long ISOLATED_NANOS_MIN = 13 * SimWorld.SECOND;
 
   /** Roughly the time from a transfer's start until the target's vote request arrives. */
@@ -41,7 +41,7 @@ final class ClusterFaults {
 
   private static final long SLOW_DISK_NANOS_MAX = 300 * SimWorld.MILLI;
 
-  /** Beyond the time in which the leaders of a hung store move. */
+  /** Longer than it takes to move the leaders off a hung store. */
   private static final long HANG_NANOS_MAX = 3 * SimWorld.SECOND;
 
   private final SimWorld world;
@@ -167,8 +167,8 @@ final class ClusterFaults {
   }
 
   /**
-   * The log disk hangs, or the data disk, or both. A crash meanwhile leaves a leader's data ahead
-   * of its log, or behind writes that it has acknowledged.
+   * Hangs the log disk, the data disk, or both. A crash during the hang leaves a leader's data
+   * ahead of its log, or behind writes that it has acknowledged.
    */
   private void hangDisk(int store) {
     world.probes.hit("disk hung");
@@ -193,8 +193,8 @@ final class ClusterFaults {
   }
 
   /**
-   * Isolates a leader from its peers, but not from clients, until the others can have elected
-   * another. It must stop serving reads before the new leader starts to.
+   * Isolates a leader from its peers, but not from clients, for long enough that the peers can
+   * elect a new leader. The old leader must stop serving reads before the new one starts to.
    */
   private void isolateLeader(RegionInfo region) {
     int store = cluster.indexOf(region.leaderStoreId());
@@ -203,7 +203,8 @@ final class ClusterFaults {
   }
 
   /**
-   * Isolates a leader just after it has begun a transfer, whose target need not wait for its lease.
+   * Isolates a leader just after it has begun a leader transfer. The target of a transfer need not
+   * wait for the old leader's lease to expire.
    */
   private void isolateDuringTransfer(RegionInfo at) {
     if (transferLeader(at)) {
@@ -242,7 +243,10 @@ final class ClusterFaults {
     }
   }
 
-  /** A store may detect a broken link promptly, or only miss the other store's messages. */
+  /**
+   * A store may detect a broken link promptly, or may merely stop receiving the other store's
+   * messages.
+   */
   private void mayNotice(int store, long other) {
     if (random.nextInt(3) == 0) {
       return;

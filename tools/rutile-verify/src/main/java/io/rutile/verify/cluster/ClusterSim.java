@@ -106,9 +106,11 @@ public final class ClusterSim {
     double drift = random.nextBoolean() ? DRIFT_MAX : 0;
     long storesSeed = random.nextLong();
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
-    if (seed % 3 == 0) { // only Raft's timers, as with a replica on TiKV
+    if (seed % 3 == 0) {
+      // Rely on Raft's timers only, as when a replica is on TiKV.
       config = config.with("raftstore.store-liveness-timeout", "0s");
-    } else if (seed % 3 == 1) { // otherwise frequent faults keep the timeout at its maximum
+    } else if (seed % 3 == 1) {
+      // Without this, frequent faults keep the liveness timeout at its maximum.
       config = config.with("raftstore.store-liveness-max-timeout", "0s");
     }
     PdConfig placementConfig = placementConfig(random.nextBoolean());

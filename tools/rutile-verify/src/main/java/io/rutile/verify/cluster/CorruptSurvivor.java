@@ -45,7 +45,7 @@ final class CorruptSurvivor {
     return badKey.length > 1;
   }
 
-  /** Whether that store's copy of the region has the unreadable row. */
+  /** Whether the given store's copy of the region contains the unreadable row. */
   boolean isCorruptIn(int holder, Region region) {
     return holder == store
         && losesARow()
@@ -65,7 +65,10 @@ final class CorruptSurvivor {
     data.integrity().files().forEach(each -> data.integrity().verify(each.name()));
   }
 
-  /** A rebuild would take the store's rows away from the recovery. A restart stands in for it. */
+  /**
+   * Handles the store's request for a rebuild. A real rebuild would remove the store's rows before
+   * the recovery can use them, so a restart is used instead.
+   */
   void watch() {
     if (metadata
         && cluster.isUp(store)

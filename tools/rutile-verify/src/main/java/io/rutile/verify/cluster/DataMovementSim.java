@@ -222,7 +222,8 @@ public final class DataMovementSim {
   private void destroyTable() {
     if (layout.hasTransactions()) {
       drain();
-      backups.awaitCheckpoint(world.placement.timestamp()); // as TiDB's GC does
+      // Wait for the log backup first, as TiDB's GC does.
+      backups.awaitCheckpoint(world.placement.timestamp());
       source.runUntil(source.checker::replicasEqual, source.checker::firstDifference);
       source.run("destroying a table", _ -> admin.destroyTable());
     }

@@ -13,7 +13,7 @@ final class Draws {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** From one to {@code max} different choices, in any order. */
+  /** Returns between one and {@code max} distinct choices, in random order. */
   static <T> List<T> someOf(SplittableRandom random, List<T> choices, int max) {
     List<T> shuffled = new ArrayList<>(choices);
     Collections.shuffle(shuffled, random);

@@ -18,8 +18,8 @@ final class EpochRangeChecker {
   private @Nullable String violation;
 
   /**
-   * Throws what {@link #check} has found. That runs inside a store's call to PD, where an exception
-   * would look like a failure of the store.
+   * Throws if {@link #check} has found a violation. The check itself runs inside a store's call to
+   * PD, where an exception would look like a failure of the store.
    */
   void throwIfViolated() {
     if (violation != null) {

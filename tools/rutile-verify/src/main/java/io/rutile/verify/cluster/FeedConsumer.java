@@ -77,7 +77,7 @@ final class FeedConsumer {
   private boolean closed;
 
   /**
-   * @param kind whether it subscribes to raw or transactional keys
+   * @param kind whether the consumer subscribes to raw or transactional keys
    */
   FeedConsumer(
       MovementCluster cluster, Judge judge, KvAPI kind, long startTs, SplittableRandom random) {
@@ -91,7 +91,7 @@ final class FeedConsumer {
   }
 
   /**
-   * @param faultsUntilNanos the time after which it no longer stalls
+   * @param faultsUntilNanos the time after which the consumer no longer stalls
    */
   void start(long faultsUntilNanos) {
     cluster.garbage.begin(heldTs);

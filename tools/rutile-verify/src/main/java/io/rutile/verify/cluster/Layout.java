@@ -31,7 +31,8 @@ record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
       APIVersion api, List<String> keyspaces, List<String> raw, SplittableRandom random) {
     List<Table> txnTables = new ArrayList<>();
     for (String keyspace : keyspaces) {
-      // Queries need TiDB's form of key. Only an ID that starts with 0x80 can be one of TiDB's own.
+      // Queries need keys in TiDB's table format. Only a table ID that starts with 0x80 can be one
+      // of TiDB's own.
       String id =
           (random.nextInt(3) == 0 ? "\200" : "\377") + "\0".repeat(6) + (char) txnTables.size();
       txnTables.add(Table.draw(keyspace + "t" + id + "_r", false, random));

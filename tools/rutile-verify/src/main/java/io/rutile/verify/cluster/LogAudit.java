@@ -31,16 +31,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Audits every checkpoint of a log backup: when it was published, each change up to it must already
- * have been in a data file that a stored metadata file names. The audit reads the log as BR does,
- * with its own decoder, and numbers uploads and checkpoints in order.
+ * Audits every checkpoint of a log backup. When a checkpoint was published, each change up to it
+ * must already have been in a data file that a stored metadata file names. The audit reads the log
+ * as BR does, with its own decoder, and numbers uploads and checkpoints in order.
  */
 final class LogAudit {
   /**
    * A claim that the log is complete for a range of encoded keys.
    *
-   * @param source where BR or TiDB would read it
-   * @param flushes the number of metadata files stored by then
+   * @param source where BR or TiDB would read the checkpoint
+   * @param flushes the number of metadata files that were stored when it was published
    * @param atTs a timestamp from when it was published
    */
   private record Checkpoint(String source, long ts, KeyRange range, int flushes, long atTs) {}
@@ -49,7 +49,7 @@ final class LogAudit {
   private record Entry(String key, long ts) {}
 
   /**
-   * @param flush the number of the first metadata file that names it
+   * @param flush the number of the first metadata file that names the entry's data file
    */
   private record Logged(byte[] value, int flush) {}
 

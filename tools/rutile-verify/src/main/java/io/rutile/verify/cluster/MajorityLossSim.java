@@ -63,7 +63,7 @@ public final class MajorityLossSim {
           "only copy corrupt",
           "survivor asked for a rebuild");
 
-  /** Counted, but too rare to require of a few hundred runs. */
+  /** These probes are counted, but are too rare to be required within a few hundred runs. */
   private static final List<String> RARE_PROBES =
       List.of("corrupt copy passed over", "member of a working region stopped");
 
@@ -233,7 +233,10 @@ public final class MajorityLossSim {
     pause(60 * SECOND);
   }
 
-  /** Rows that a power cut takes from the engine count too, if the Raft log has them. */
+  /**
+   * Records the keys that a survivor's peers hold, which must survive the recovery. Rows that a
+   * power cut removes from the engine count too, if the Raft log has them.
+   */
   private void noteCopies(int store) {
     KvEngine engine = cluster.engine(store);
     for (RegionLocalState state : LocalRecords.regionStates(engine)) {

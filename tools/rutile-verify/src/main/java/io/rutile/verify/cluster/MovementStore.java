@@ -51,8 +51,9 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a store's resolved ts, CDC, log backup, backup and import: the production classes,
- * wired as the server wires them, with fibers for threads and {@link SimRpc} for gRPC.
+ * One incarnation of a store's resolved ts, CDC, log backup, backup and import. These are the
+ * production classes, wired as the server wires them, with fibers in place of threads and {@link
+ * SimRpc} in place of gRPC.
  */
 final class MovementStore implements SimUpper.Extension {
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
@@ -63,7 +64,7 @@ final class MovementStore implements SimUpper.Extension {
   private static final ResolvedTsSettings RESOLVED_TS =
       new ResolvedTsSettings(true, Duration.ofSeconds(5), 1L << 20);
 
-  /** What all stores of a cluster share. */
+  /** The settings that all stores of a cluster share. */
   record Settings(CdcSettings cdc, LogSettings log, BackupSettings backup, long memoryBytes) {
     /** Quotas from a few values up to more than a run writes. */
     static Settings random(SplittableRandom random) {
@@ -225,7 +226,7 @@ final class MovementStore implements SimUpper.Extension {
             with.fibers(),
             with.fibers(),
             resolvedTs::onFollowed));
-    log.subscribe(cluster::announce); // does not block before there is a task
+    log.subscribe(cluster::announce); // This does not block, since there is no task yet.
   }
 
   private void startResolvedTs(SimUpper.Parts with) {
@@ -266,7 +267,7 @@ final class MovementStore implements SimUpper.Extension {
         fibers());
   }
 
-  /** Returns false when the file is here already. */
+  /** Returns false if the store already has the file. */
   private boolean receive(SSTMeta meta, byte[] content) {
     CRC32 crc = new CRC32();
     crc.update(content);

@@ -196,8 +196,9 @@ final class RawWriter {
   }
 
   /**
-   * In API V2 the client chooses the versions' timestamp. It must be older than later writes, and
-   * would be hidden by earlier ones, so the table is emptied first.
+   * In API V2 the client chooses the timestamp of the ingested versions. It must be older than
+   * later writes, but earlier writes would then hide the ingested versions, so the table is emptied
+   * first.
    */
   private void ingest() {
     if (api == APIVersion.V2) {

@@ -170,7 +170,10 @@ final class RegionSteps {
       }
     }
 
-    /** The store may have had another peer of the target, and lost it, before this merge. */
+    /**
+     * Whether the event is about an earlier peer of the target region, which the store may have had
+     * and lost before this merge.
+     */
     private boolean isOfEarlierPeer(Event event) {
       return !isTarget(event)
           && target.getPeersList().stream()

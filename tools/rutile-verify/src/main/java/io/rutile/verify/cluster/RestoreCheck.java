@@ -159,8 +159,8 @@ final class RestoreCheck {
   }
 
   /**
-   * Picks the checkpoint, a timestamp just beyond it, or one at or just before a commit, often the
-   * last.
+   * Picks the checkpoint, a timestamp just beyond it, or a timestamp at or just before a commit,
+   * which is often the last commit.
    */
   private long restorePoint(Chain chain) {
     long checkpoint = Math.max(chain.backupTs(), backups.checkpoint());

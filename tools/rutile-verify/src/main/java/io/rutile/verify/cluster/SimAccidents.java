@@ -134,7 +134,10 @@ final class SimAccidents {
     }
   }
 
-  /** One run of a store. Its start waits for a PD leader; later calls fail without one. */
+  /**
+   * One incarnation of a store. Its startup waits for a PD leader; later calls fail while there is
+   * none.
+   */
   private final class Incarnation implements PdKeys {
     private final SimPlacement placement;
     private final DiskGeneration generation;

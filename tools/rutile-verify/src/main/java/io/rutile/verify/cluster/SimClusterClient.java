@@ -41,7 +41,7 @@ import java.util.stream.IntStream;
  * schedulers are ignored, so regions keep moving, and a restore must be correct regardless.
  */
 record SimClusterClient(MovementCluster cluster) implements ClusterClient {
-  /** Long enough for a slow storage. */
+  /** Long enough for slow object storage. */
   private static final long BULK_NANOS = 60 * SimWorld.SECOND;
 
   private static final long RETRY_NANOS = 2 * SimWorld.SECOND;

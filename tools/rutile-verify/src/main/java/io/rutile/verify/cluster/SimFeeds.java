@@ -19,8 +19,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The stores' change feeds for the Java client's watch logic, in place of its gRPC streams and its
- * region cache. Owned by the fiber that calls {@link #poll}, which stands for the watch thread.
+ * Connects the Java client's watch logic to the stores' change feeds, in place of the client's gRPC
+ * streams and region cache. Owned by the fiber that calls {@link #poll}, which stands in for the
+ * watch thread.
  */
 final class SimFeeds implements Feeds {
   private static final long PAUSE_NANOS = 200 * SimWorld.MILLI;
@@ -201,7 +202,7 @@ final class SimFeeds implements Feeds {
       send(request);
     }
 
-    /** Readers and GC resolve abandoned locks here. */
+    /** Does nothing, because readers and GC resolve abandoned locks in this simulation. */
     @Override
     public CompletableFuture<?> unblock() {
       return CompletableFuture.completedFuture(null);

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 final class SimGarbage {
   private static final long CALLS_NANOS = 60 * SimWorld.SECOND;
 
-  /** Any garbage is enough for a compaction. */
+  /** Thresholds at which any garbage triggers a compaction. */
   private static final GcSettings.CompactAt AT_ONCE = new GcSettings.CompactAt(1, 1, 1);
 
   private static final int BATCH_KEYS = 2;

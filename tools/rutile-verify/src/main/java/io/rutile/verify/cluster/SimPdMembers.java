@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
  * those two, the old leader, or a new member with an empty disk.
  */
 final class SimPdMembers {
-  /** The lagging follower gets a page in one of this many rounds. */
+  /** The lagging follower gets a page of regions once in this many rounds, on average. */
   private static final int LAG_ROUNDS = 300;
 
   private final SplittableRandom random;

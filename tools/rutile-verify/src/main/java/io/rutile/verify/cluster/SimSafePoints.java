@@ -21,7 +21,7 @@ final class SimSafePoints implements SimGarbage.Registry {
     holdsExpired = true;
   }
 
-  /** How far GC has said that it will go. PD accepts no hold below that. */
+  /** The highest safe point that GC has announced. PD accepts no service safe point below it. */
   long announced() {
     return announced;
   }

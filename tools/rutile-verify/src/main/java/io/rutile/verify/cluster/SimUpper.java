@@ -62,7 +62,7 @@ final class SimUpper implements SimCluster.Upper {
 
     default void onOpened(Parts parts) {}
 
-    /** A stale read has come before the safe ts. */
+    /** Called when a stale read arrives before the safe ts has reached its timestamp. */
     default void onEarlyRead() {}
 
     /** Whether a restore has paused GC. */
@@ -72,10 +72,10 @@ final class SimUpper implements SimCluster.Upper {
   }
 
   /**
-   * What an {@link Extension} is built on.
+   * The components that an {@link Extension} is built on.
    *
    * @param pool for tasks that do not block
-   * @param fibers for tasks that do; also the store's clock
+   * @param fibers for tasks that block; also the store's clock
    */
   record Parts(
       Store store,
@@ -93,7 +93,7 @@ final class SimUpper implements SimCluster.Upper {
   private static final Duration RAW_EXPIRY_INTERVAL = Duration.ofSeconds(5);
   private static final long PACE_NANOS = 5 * SimWorld.SECOND;
 
-  /** Steps take no virtual time, so only a tiny pace makes them wait. */
+  /** Steps of background work take no virtual time, so only a tiny quota makes them wait. */
   private static final double PACE_CORES = 0.001;
 
   private final int index;
@@ -240,8 +240,8 @@ final class SimUpper implements SimCluster.Upper {
                     Bytes.EMPTY,
                     key -> Math.floorMod(31 * Arrays.hashCode(key) + salt, files) == 0));
           } catch (EngineException e) {
-            if (!EngineException.isCorruption(
-                e)) { // which only fails the compaction, as in RocksDB
+            // Corruption only fails the compaction, as in RocksDB.
+            if (!EngineException.isCorruption(e)) {
               throw e;
             }
           }

@@ -8,7 +8,7 @@ import java.util.List;
  * The part of a table within one region, according to PD.
  *
  * @param context addresses the leader
- * @param start a user key, like {@code end}
+ * @param start a user key, as is {@code end}
  */
 record Slice(Table table, RegionInfo region, Context context, byte[] start, byte[] end) {
   List<String> keys() {

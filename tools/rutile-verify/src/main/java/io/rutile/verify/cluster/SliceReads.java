@@ -214,7 +214,10 @@ record SliceReads(
     return request(DAG, plan.build());
   }
 
-  /** The range ends after the last key, because a whole prefix would be taken for a point. */
+  /**
+   * The range ends after the last key, because a range that spans a whole prefix would be treated
+   * as a point range.
+   */
   private Request.Builder request(int type, Message body) {
     return Request.newBuilder()
         .setContext(context)

@@ -18,7 +18,8 @@ import java.util.TreeSet;
 
 /**
  * Permanently loses all but one or two stores, and runs unsafe recovery. Each key may then have any
- * earlier value, or none. The first read determines which, and every other view must agree with it.
+ * earlier value, or none. The first read determines which value it has, and every other view must
+ * agree with that read.
  */
 final class StoreLoss {
   private static final long TIMEOUT_SECONDS = 300;

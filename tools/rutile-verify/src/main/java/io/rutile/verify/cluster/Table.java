@@ -17,7 +17,8 @@ import java.util.TreeSet;
 
 /**
  * The keys with one prefix. A flashback or a bulk change claims a table for itself, as DDL does in
- * TiDB. Tables do not line up with regions, so other tables' transactions still run into it.
+ * TiDB. Tables are not aligned with regions, so such a change can still affect transactions on
+ * other tables.
  *
  * @param keys in order
  */
@@ -54,7 +55,7 @@ record Table(String prefix, boolean raw, List<String> keys) {
     return prefix.contains("t\200");
   }
 
-  /** User keys. */
+  /** The table's range of user keys. */
   KeyRange range() {
     return KeyRange.withPrefix(Latin1.bytes(prefix));
   }

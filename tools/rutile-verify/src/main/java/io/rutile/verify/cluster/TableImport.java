@@ -28,7 +28,7 @@ import java.util.function.Function;
  * each region, or to its leader alone, and has the leader ingest them.
  */
 final class TableImport {
-  /** Lightning's physical import, which change feeds leave out. */
+  /** The source of Lightning's physical import, which change feeds filter out. */
   private static final long TXN_SOURCE = 1 << 16;
 
   private TableImport() {}

@@ -60,7 +60,7 @@ final class TableTxn {
   /** The first key is the primary. */
   private final SequencedMap<String, Optional<String>> writes = new LinkedHashMap<>();
 
-  /** Keys that it locks in shared mode, and does not write. */
+  /** Keys that the transaction locks in shared mode, and does not write. */
   private final Set<String> shared = new TreeSet<>();
 
   private @Nullable BankCommit commit;
@@ -184,7 +184,8 @@ final class TableTxn {
 
   private void amend(PrewriteRequest.Builder request) {
     if (protocol == Change.LARGE_TRANSACTION) {
-      request.setMinCommitTs(startTs + 1).setLockTtl(ttlMillis()); // so that readers can push it
+      // A min_commit_ts lets readers push the lock.
+      request.setMinCommitTs(startTs + 1).setLockTtl(ttlMillis());
     } else if (forUpdateTs != 0) {
       request.setForUpdateTs(forUpdateTs).setLockTtl(ttlMillis());
       for (Mutation.Builder mutation : request.getMutationsBuilderList()) {

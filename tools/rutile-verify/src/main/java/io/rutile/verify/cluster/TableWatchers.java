@@ -108,7 +108,7 @@ final class TableWatchers {
     private long restartNanos;
 
     /**
-     * @param tableKeys of the tables that the range touches
+     * @param tableKeys the keys of the tables that the range overlaps
      */
     Watcher(KeyRange range, List<String> tableKeys) {
       this.range = range;

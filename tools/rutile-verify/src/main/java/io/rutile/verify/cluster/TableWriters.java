@@ -98,10 +98,10 @@ final class TableWriters implements SimGarbage.Clients {
   }
 
   /**
-   * Commits, then rolls back a transaction on the same keys whose start ts is that commit ts, so
-   * that the rollback record and the commit record compete for one key in the write CF. Async
-   * commit causes this by chance. Here the commit ts comes from the oracle, which keeps start
-   * timestamps unique.
+   * Commits a transaction. Then rolls back another transaction on the same keys, whose start ts is
+   * that commit ts, so that the rollback record and the commit record compete for one key in the
+   * write CF. In practice, async commit causes this by chance. Here the commit ts comes from the
+   * oracle, which keeps start timestamps unique.
    */
   private void overlap(SplittableRandom random, TableTxn first) {
     long commitTs = commit(first);

@@ -63,7 +63,7 @@ public final class TwoSitesSim {
   /** The number of stores in the primary data center, which have the lowest indexes. */
   private final int east;
 
-  /** By client, in order. */
+  /** The acknowledged keys of each client, in order. */
   private final List<List<String>> acknowledged = new ArrayList<>();
 
   private final Set<String> promised = new HashSet<>();

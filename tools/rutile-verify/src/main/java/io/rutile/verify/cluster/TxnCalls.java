@@ -301,7 +301,10 @@ final class TxnCalls {
     resolve(error.getLocked(), untilNanos);
   }
 
-  /** Whether a lock's transaction has agreed to commit after a reader's snapshot. */
+  /**
+   * Tries to push the lock's min_commit_ts, and returns whether its transaction will now commit
+   * after the reader's snapshot.
+   */
   boolean push(LockInfo lock, long readTs, long untilNanos) {
     CheckTxnStatusRequest.Builder request =
         checkOf(Latin1.text(lock.getPrimaryLock()), lock.getLockVersion())

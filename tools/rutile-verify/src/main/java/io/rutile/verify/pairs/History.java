@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class History {
   /**
-   * GC has dropped versions up to a safe point.
+   * Records that GC has dropped versions up to a safe point.
    *
-   * @param atTs a timestamp from when it did
+   * @param atTs a timestamp from when GC ran
    */
   private record GcRun(long safePoint, long atTs) {}
 
@@ -132,7 +132,7 @@ public final class History {
   }
 
   /**
-   * Whether GC had run, by a timestamp, with a safe point that made a version of the key garbage.
+   * Whether GC had run by {@code byTs}, with a safe point that made a version of the key garbage.
    */
   boolean wasCollected(String key, long byTs) {
     for (GcRun run : gcRuns.reversed()) {

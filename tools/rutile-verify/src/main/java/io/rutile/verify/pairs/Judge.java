@@ -79,7 +79,10 @@ public final class Judge {
     };
   }
 
-  /** Only a bulk change that had not ended at a snapshot's timestamp can make it differ. */
+  /**
+   * Records a read that differs from the history. Only a bulk change that had not ended at the
+   * snapshot's timestamp can explain that.
+   */
   private void noteUnrepeatable(Sight sight, String key, Optional<String> found, String evidence) {
     history.versions(key).values().stream()
         .filter(version -> version.change().kind() == Change.Kind.BULK)
@@ -90,7 +93,8 @@ public final class Judge {
   }
 
   /**
-   * A bulk change begins before its first request reaches a store. Until then, nothing is refused.
+   * A bulk change begins before its first request reaches a store. Until that request arrives, no
+   * backup or restore is refused.
    */
   private boolean isBeforeArrival(Version bulk, Sight sight, Optional<String> found) {
     return (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE)
@@ -134,7 +138,9 @@ public final class Judge {
     });
   }
 
-  /** A view of transactional keys covered these raw keys, and showed nothing of them. */
+  /**
+   * Reports that a view of transactional keys covered these raw keys, and returned none of them.
+   */
   public void sawNoRawKeys(View view, List<String> keys, long afterTs, long upToTs) {
     reports.add(() ->
         versionsIn(keys, afterTs, upToTs)
@@ -207,7 +213,8 @@ public final class Judge {
   }
 
   private void judgeRawChanges(String key, List<Delivery> feed) {
-    // The positions in the feed that the history so far can have led to. Deletes are all alike.
+    // The positions in the feed that are consistent with the history so far. Deletes cannot be told
+    // apart.
     NavigableSet<Integer> positions = new TreeSet<>(Set.of(0));
     for (Version version : history.versions(key).values()) {
       boolean streamed =
@@ -246,11 +253,11 @@ public final class Judge {
   }
 
   /**
-   * A view of the time from {@code afterTs} to {@code upToTs} was refused because of a bulk change.
-   * The cluster's record of one can span whole regions. It also stays open if its store crashes,
-   * and reaches back to what the change may have erased.
+   * Reports that a view of the time from {@code afterTs} to {@code upToTs} was refused because of a
+   * bulk change. The cluster's record of a bulk change can span whole regions. The record also
+   * stays open if its store crashes, and reaches back to what the change may have erased.
    *
-   * @param keys those of the view
+   * @param keys the keys of the view
    * @param doneTs a timestamp from after the refusal
    */
   public void refusedAcrossBulkChange(

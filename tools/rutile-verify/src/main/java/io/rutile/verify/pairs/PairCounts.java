@@ -11,9 +11,9 @@ public final class PairCounts {
   private final Map<Pair, Long> counts = new HashMap<>();
 
   /**
-   * Counts what a view did about a change.
+   * Counts how a view handled a change.
    *
-   * @throws AssertionError if the table does not allow that
+   * @throws AssertionError if the table does not allow that outcome
    */
   void note(Change change, View view, Verdict found, Object evidence) {
     Pair pair = new Pair(change, view);

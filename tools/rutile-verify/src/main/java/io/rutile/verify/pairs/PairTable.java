@@ -61,7 +61,7 @@ public final class PairTable {
   }
 
   /**
-   * Covers each of its changes with each of its views.
+   * A rule, which applies to every pair of one of its changes and one of its views.
    *
    * @param text what users are told; empty for checked pairs
    */

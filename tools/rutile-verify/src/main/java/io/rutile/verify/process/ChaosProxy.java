@@ -54,7 +54,10 @@ public final class ChaosProxy implements AutoCloseable {
     links.onSet(this::cutConnections);
   }
 
-  /** Sends new connections to another port, as a changed DNS record does. Open ones stay. */
+  /**
+   * Sends new connections to another port, as a changed DNS record does. Open connections are not
+   * affected.
+   */
   public void redirect(int port) {
     serverPort = port;
   }

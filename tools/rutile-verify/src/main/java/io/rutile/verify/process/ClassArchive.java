@@ -46,7 +46,9 @@ final class ClassArchive {
     return "-XX:SharedArchiveFile=" + relative(archive) + " -Xlog:aot*=off -Xlog:cds*=off";
   }
 
-  /** The launcher splits options at spaces, which the path of a checkout may have. */
+  /**
+   * The launcher splits options at spaces, and the absolute path of a checkout may contain some.
+   */
   private static Path relative(Path file) {
     return Path.of("").toAbsolutePath().relativize(file);
   }

@@ -56,7 +56,8 @@ public class ServerProcess {
   }
 
   /**
-   * Makes it advertise a proxy, so that {@code links} can cut it off. Call this before the start.
+   * Makes the server advertise a proxy, so that {@code links} can cut it off. Call this before
+   * starting the server.
    *
    * @param ownerOf names the server that opened a connection from a port
    */
@@ -114,7 +115,7 @@ public class ServerProcess {
         "--status-addr=" + httpAddress());
   }
 
-  /** Starts a process unless there is one, and does not wait for it. */
+  /** Starts a process unless one has already been started, and does not wait for it. */
   public synchronized void start(List<String> command) {
     if (!isStarted() && !closed) {
       outputStart = output.toFile().length();
@@ -135,12 +136,15 @@ public class ServerProcess {
     return "127.0.0.1:" + advertisedPort;
   }
 
-  /** Where it serves HTTP, without a proxy. */
+  /** The address at which the server serves HTTP, without a proxy. */
   public String httpAddress() {
     return "127.0.0.1:" + (isPd ? port : secondPort);
   }
 
-  /** True from {@link #start} until {@link #kill} or {@link #stop}, even if it has exited. */
+  /**
+   * True from {@link #start} until {@link #kill} or {@link #stop}, even if the process has exited
+   * by itself.
+   */
   public boolean isStarted() {
     return process.isPresent();
   }

@@ -6,7 +6,7 @@ import java.io.IOException;
 final class StoreProbe {
   private StoreProbe() {}
 
-  /** Whether it accepts requests. Fault tests must not wait for its replicas to catch up. */
+  /** Whether the store accepts requests. Fault tests must not wait for its replicas to catch up. */
   static boolean isServing(Loopback http, String statusAddress) {
     try {
       String checks = http.fetch("GET", statusAddress, "/ready?verbose").body().replace(" ", "");

@@ -396,7 +396,10 @@ public final class RaftSim {
     }
   }
 
-  /** Reports to every node, once it is no longer paused. Only a leader acts on the report. */
+  /**
+   * Reports a snapshot's status to every node, waiting for a paused node to resume. Only a leader
+   * acts on the report.
+   */
   private void reportSnapshot(long peer, boolean ok) {
     for (SimNode node : nodes) {
       onNode(node, node.incarnation, () -> node.raft().reportSnapshot(peer, ok));

@@ -146,7 +146,7 @@ final class SimDisk implements RaftStorage {
     }
   }
 
-  /** Returns and clears the flag that a snapshot request needs a newer flush. */
+  /** Returns whether a snapshot request is waiting for a newer flush, and clears that flag. */
   boolean takeSnapshotWanted() {
     boolean wanted = snapshotWanted;
     snapshotWanted = false;

@@ -130,8 +130,8 @@ final class Committer {
   }
 
   /**
-   * Whether another lock blocks the prewrite. Once it is gone, a delayed duplicate of the prewrite
-   * could still commit.
+   * Whether another transaction's lock blocks the prewrite. Once that lock is gone, a delayed
+   * duplicate of the prewrite could still commit.
    */
   private static boolean isBlockedByLock(KeyError error) {
     return error.hasLocked() || error.getAbort().contains("TsMismatch");

@@ -26,7 +26,8 @@ final class LockResolver {
     record Alive() implements TxnStatus {}
 
     /**
-     * It will commit above the caller's start ts or not at all, so a reader may bypass the lock.
+     * The transaction will commit above the caller's start ts or not at all, so a reader may bypass
+     * the lock.
      */
     record Passable() implements TxnStatus {}
 

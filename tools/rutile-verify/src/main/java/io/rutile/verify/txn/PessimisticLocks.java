@@ -52,7 +52,10 @@ final class PessimisticLocks {
                 .thenCompose(done -> keepAlive()));
   }
 
-  /** Sometimes requests a shared lock on a key that it holds exclusively, which has no effect. */
+  /**
+   * Sometimes requests a shared lock on a key that the transaction already holds exclusively, which
+   * has no effect.
+   */
   private CompletableFuture<Void> share(Change change) {
     if (txn.shared.contains(change.key())
         || change.key().equals(txn.primary)

@@ -3,7 +3,9 @@ package io.rutile.verify.txn;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
-/** Runs transactions sequentially. After a client crash, the next one runs in a new session. */
+/**
+ * Runs transactions sequentially. After a client crash, the next transaction runs in a new session.
+ */
 final class TxnClient {
   private static final int PAUSE_MAX_MILLIS = 20;
 

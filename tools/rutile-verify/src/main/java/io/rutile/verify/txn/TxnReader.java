@@ -190,7 +190,10 @@ final class TxnReader {
         .thenCompose(done -> again.get());
   }
 
-  /** Remembers the lock only sometimes: the result must be the same whether or not it is gone. */
+  /**
+   * Remembers the lock only sometimes, because the read must return the same result whether or not
+   * the lock is already gone.
+   */
   private CompletableFuture<Void> maybeNote(List<Long> locks, long lock) {
     return sim.random.nextBoolean() ? note(locks, lock) : CompletableFuture.completedFuture(null);
   }

@@ -125,7 +125,10 @@ final class TxnRun {
     return Long.parseLong(value.substring(0, value.indexOf('k')));
   }
 
-  /** Whether its locks must still exist: their TTL has not expired, and none can have been lost. */
+  /**
+   * Whether the transaction's locks must still exist: their TTL has not expired, and none can have
+   * been lost.
+   */
   boolean keepsLocks() {
     return !sim.options.pipelinedLocks()
         && TimeStamp.physicalMillis(sim.oracle.next())

@@ -44,12 +44,12 @@ final class TxnTrace {
     private final Set<String> shared = new HashSet<>();
 
     /**
-     * Keys that it has locked exclusively. They stay in the plan if the lock is lost and then
-     * shared.
+     * Keys that the transaction has locked exclusively. A key stays in the plan even if that lock
+     * is lost and the transaction then takes a shared lock on it.
      */
     private final Set<String> owned = new HashSet<>();
 
-    /** One key, or none yet. */
+    /** The primary key, or empty while it is not known. */
     private final Set<String> primary = new TreeSet<>();
 
     private boolean known;

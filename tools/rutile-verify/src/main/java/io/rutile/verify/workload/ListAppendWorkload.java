@@ -33,7 +33,8 @@ import java.util.stream.IntStream;
 /**
  * One client for each commit mode appends to lists in all regions, while another reads them from
  * leaders, followers and stale replicas. Every attempt is recorded, and the history is checked for
- * snapshot isolation at the end. An undetermined commit is settled by what it left behind.
+ * snapshot isolation at the end. An undetermined commit is settled by looking for its element in
+ * the lists.
  */
 public final class ListAppendWorkload {
   private static final int LIVE_KEYS = 12;
@@ -73,7 +74,7 @@ public final class ListAppendWorkload {
   private final Map<CommitMode, AtomicInteger> commits = new HashMap<>();
 
   /**
-   * @param name of its keys, which must be unused
+   * @param name a name for its keys, which must be unused
    */
   public ListAppendWorkload(Rutile db, String name, Clients clients) {
     this.clients = clients;
@@ -92,7 +93,7 @@ public final class ListAppendWorkload {
     clients.start("read-lists", () -> attempt(trial -> read(trial, random)));
   }
 
-  /** The commits of the mode that has the fewest. */
+  /** The lowest number of commits in any commit mode. */
   public int fewestCommits() {
     clients.check();
     return commits.values().stream().mapToInt(AtomicInteger::get).min().orElseThrow();
@@ -207,7 +208,9 @@ public final class ListAppendWorkload {
     return new Attempt(trial.element(), trial.reads, trial.appended, trial.commitTs != 0);
   }
 
-  /** Locking reads return the latest values, so only {@link ListAppendChecker} judges those. */
+  /**
+   * Locking reads return the latest values, so only {@link ListAppendChecker} checks those reads.
+   */
   private static Transaction asTransaction(Trial trial) {
     Map<String, Optional<String>> reads = new HashMap<>();
     Map<String, Optional<String>> writes = new HashMap<>();

@@ -35,7 +35,7 @@ public final class RegisterWorkload {
   /** A key is replaced by a fresh one after this many calls, which bounds the checker's search. */
   private static final int CALLS_PER_KEY = 2_000;
 
-  /** An undetermined call counts as this many, because it doubles the search. */
+  /** An undetermined call counts as this many calls, because it doubles the search space. */
   private static final int UNDETERMINED_WEIGHT = 700;
 
   /**

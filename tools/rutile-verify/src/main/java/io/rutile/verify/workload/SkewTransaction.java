@@ -29,7 +29,7 @@ final class SkewTransaction {
   private final Map<String, Optional<String>> snapshotReads = new HashMap<>();
   private final Map<String, Optional<String>> lockedReads = new HashMap<>();
 
-  /** Keys that a scan without values has found. */
+  /** Keys that a keys-only scan has found. */
   private final Set<String> listed = new HashSet<>();
 
   private final Map<String, Optional<String>> writes = new HashMap<>();
@@ -47,7 +47,10 @@ final class SkewTransaction {
     return txn.startTimestamp();
   }
 
-  /** A key after all others that exists exactly if the transaction has committed. */
+  /**
+   * A key that sorts after all the workload's keys, and exists if and only if the transaction has
+   * committed.
+   */
   Bytes receipt() {
     return Bytes.of(keys.getLast() + "/" + startTs());
   }

@@ -115,7 +115,7 @@ public final class SkewWorkload {
       readNanos = System.nanoTime() - readNanos;
       undetermined.add(record);
       CompletableFuture<Long> commit = txn.commitAsync();
-      // The time of the read scales the pause to the speed of the machine.
+      // The duration of the read scales the pause to the speed of the machine.
       Thread.sleep(Duration.ofNanos(random.nextLong(1 + Math.min(readNanos, LOCK_TTL.toNanos()))));
       crashes.addAndGet(commit.isDone() ? 0 : 1);
     }
@@ -128,7 +128,7 @@ public final class SkewWorkload {
         .withTimeout(Duration.ofSeconds(5));
   }
 
-  /** The number of commits that have both read and written. Throws if a client has broken. */
+  /** The number of commits that have both read and written. Throws if a client has failed. */
   public int updates() {
     clients.check();
     return updates.get();

@@ -24,7 +24,7 @@ public final class BackupProbe {
     return read(new Format(request, APIVersion.V1), snapshot, encoded, 0);
   }
 
-  /** The raw entries that have not expired by then. */
+  /** The raw entries that have not expired at {@code nowSeconds}. */
   public static List<KvPair> raw(
       RegionSnapshot snapshot, APIVersion api, KeyRange userKeys, long nowSeconds) {
     BackupRequest request =

@@ -15,7 +15,10 @@ public final class RawFormatProbe {
   private static final byte[] KEY = {'r', 'k'};
   private static final long TIMESTAMP = 7;
 
-  /** Means no expiry. As the current time, it is one at which nothing has expired. */
+  /**
+   * As an expiry time, this means that the value never expires. As the current time, it means that
+   * nothing has expired yet.
+   */
   private static final long NEVER = 0;
 
   private RawFormatProbe() {}

@@ -105,8 +105,8 @@ class KnownHistoriesTest {
   }
 
   /**
-   * Makes the earliest possible read stale, since the checker tries every order of what precedes
-   * it.
+   * Makes the earliest possible read stale, since the checker tries every order of the operations
+   * before that read.
    */
   private static List<Operation<Call, Answer>> withStaleRead(
       List<Operation<Call, Answer>> history) {

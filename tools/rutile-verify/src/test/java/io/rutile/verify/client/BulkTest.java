@@ -66,7 +66,7 @@ class BulkTest {
         throw new Crash();
       };
 
-  /** So large that an import of this many takes two rounds, and an export reports progress. */
+  /** Enough rows that an import takes two rounds and an export reports progress. */
   private static final int ROWS = 50;
 
   private static final String VALUE = "v".repeat(100_000);
@@ -127,7 +127,10 @@ class BulkTest {
     return out.toString(UTF_8);
   }
 
-  /** The timestamps that exports hold, among the barriers of the cluster or of a keyspace. */
+  /**
+   * The timestamps of the GC barriers that exports have set, at the cluster level or at the
+   * keyspace level.
+   */
   private static List<Long> holds(boolean keyspaceLevel) {
     return cluster.pdClient().gcStates().join().getGcStatesList().stream()
         .filter(state -> state.getIsKeyspaceLevelGc() == keyspaceLevel)

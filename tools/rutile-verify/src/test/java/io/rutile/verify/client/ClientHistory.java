@@ -35,8 +35,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
- * Runs random calls from several clients, each with another kind of executor, while GC follows them
- * closely. The test adds the faults. Owned by the test thread.
+ * Runs random calls from several clients, each with a different kind of executor, while the GC safe
+ * point follows closely behind them. The test adds the faults. Owned by the test thread.
  *
  * <p>The seed decides the calls and faults but not their timing, so a replay is likely, not
  * certain.
@@ -110,8 +110,9 @@ final class ClientHistory implements AutoCloseable {
   }
 
   /**
-   * Advances the GC safe point. As in TiDB, it stays below every transaction that may still commit,
-   * and also below every lock, because the watches wait for those. Snapshots are not protected.
+   * Advances the GC safe point. As in TiDB, it stays below every transaction that may still commit.
+   * It also stays below every lock, because the watches wait for locks. Snapshots are not
+   * protected.
    */
   private void collect(PdClient pd) {
     pause(GC_STEP);

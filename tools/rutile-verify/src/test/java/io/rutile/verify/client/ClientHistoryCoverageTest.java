@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A new method of the client's API has to join the random histories. */
+/** Checks that the random histories call every method of the client's API, including new ones. */
 class ClientHistoryCoverageTest {
   @Test
   void theHistoriesCallEveryMethodOfTheApi() {

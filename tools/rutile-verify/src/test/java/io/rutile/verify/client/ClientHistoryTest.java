@@ -78,7 +78,7 @@ class ClientHistoryTest {
     }
   }
 
-  /** Every fault once, in the seed's order. Even seeds have three PD members. */
+  /** Injects every fault once, in an order chosen by the seed. Even seeds have three PD members. */
   @Test
   void historiesAreCorrectThroughStoreFailoversAndPdFaults() throws Exception {
     Random random = new Random(seed);

@@ -60,7 +60,7 @@ class ExpiringTest {
   static void start() {
     cluster = OneNode.start(directory, Map.of());
     db = cluster.db();
-    cluster.split("\2index", false); // The keys and their index commit in two regions.
+    cluster.split("\2index", false); // The keys and their index are then in different regions.
   }
 
   @AfterAll
@@ -83,7 +83,10 @@ class ExpiringTest {
         .until(() -> expiring.get(db.snapshot(), expired).isEmpty());
   }
 
-  /** A transaction that began while the key was live, and has outlasted it. */
+  /**
+   * Returns a transaction that began while the key was live and is still open after the key has
+   * expired.
+   */
   private Transaction beginBeforeExpiry(TransactionOptions options) {
     for (Duration ttl = Duration.ofMillis(200); ; ttl = ttl.multipliedBy(2)) {
       Duration attempt = ttl;

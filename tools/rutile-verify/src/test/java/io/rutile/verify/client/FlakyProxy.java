@@ -110,7 +110,10 @@ final class FlakyProxy implements AutoCloseable {
     service.addMethod(method, handler);
   }
 
-  /** Replaces the response to one command; leaves a message without a region error as it is. */
+  /**
+   * Replaces the response to one command with StaleCommand. A message that has no region error
+   * field is left unchanged.
+   */
   private static Message stale(Message response) {
     if (response instanceof BatchCommandsResponse batch && batch.getResponsesCount() > 0) {
       BatchCommandsResponse.Builder changed = batch.toBuilder();
@@ -137,13 +140,16 @@ final class FlakyProxy implements AutoCloseable {
     thread.close();
   }
 
-  /** One call. The call to the store outlives the client's for as long as a request can be late. */
+  /**
+   * Relays one call. The call to the store outlives the client's call for as long as a request can
+   * be delayed.
+   */
   private final class Relay<Q, A> implements StreamObserver<Q> {
     private final ServerCallStreamObserver<A> client;
     private final Context.CancellableContext upstream = Context.ROOT.withCancellation();
     private final StreamObserver<Q> requests;
 
-    /** Splits are the test's own requests. */
+    /** Whether the call is exempt from faults. Splits are, because the test itself sends them. */
     private final boolean spared;
 
     private final int messagesPerFault;

@@ -79,7 +79,7 @@ abstract class JavaClientRawCases {
       pairs.put(bytes(prefix + "%05d".formatted(i)), bytes("v" + i));
     }
     client.batchPut(pairs);
-    List<ByteString> keys = new ArrayList<>(pairs.keySet()); // the client sorts it in place
+    List<ByteString> keys = new ArrayList<>(pairs.keySet()); // The client sorts the list in place.
     List<KvPair> read = client.batchGet(keys);
     assertThat(read).hasSize(2000);
     assertThat(read).allSatisfy(p -> assertThat(p.getValue()).isEqualTo(pairs.get(p.getKey())));

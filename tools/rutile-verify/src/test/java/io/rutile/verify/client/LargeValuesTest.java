@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads whose response would exceed the store's limit, and with fewer entries the client's. */
+/**
+ * Tests reads whose response would exceed the store's size limit or, with fewer entries, the
+ * client's limit.
+ */
 @Timeout(300)
 class LargeValuesTest {
   private static final Bytes LARGE = Bytes.of(new byte[100_000]);
@@ -34,7 +37,7 @@ class LargeValuesTest {
   private static OneNode cluster;
   private static Rutile db;
 
-  /** Large values between small ones, so that scans in both directions run into them. */
+  /** The large values lie between small ones, so that scans in both directions run into them. */
   private static final NavigableMap<Bytes, Bytes> rows = new TreeMap<>();
 
   @BeforeAll
@@ -89,7 +92,7 @@ class LargeValuesTest {
     assertThat(read).isEqualTo(rows.size());
   }
 
-  /** The client refuses the response for 200 of them after the store has locked their keys. */
+  /** With 200 large values, the client rejects the response after the store has locked the keys. */
   @ParameterizedTest
   @ValueSource(ints = {200, LARGE_ROWS})
   void aPessimisticTransactionLocksThem(int count) {

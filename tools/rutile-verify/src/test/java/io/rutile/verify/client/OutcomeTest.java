@@ -115,7 +115,7 @@ class OutcomeTest {
     proxy.close();
   }
 
-  /** Which keys a transaction writes, and which of its requests is struck. */
+  /** Which keys a transaction writes, and which of its requests is made to fail. */
   enum Shape {
     ONE_REGION,
     PRIMARY_OF_TWO,
@@ -123,7 +123,7 @@ class OutcomeTest {
     PRIMARY_ONLY_LOCKED
   }
 
-  /** 1PC needs one region, and only in an async commit does a secondary key decide anything. */
+  /** 1PC needs a single region, and a secondary key affects the outcome only in an async commit. */
   static Stream<Arguments> cases() {
     List<Arguments> cases = new ArrayList<>();
     for (CommitMode mode : CommitMode.ALL) {
@@ -140,7 +140,9 @@ class OutcomeTest {
     return cases.stream();
   }
 
-  /** Locks outlive the test, so only settling can have removed them. */
+  /**
+   * The lock TTL outlasts the test, so only settling the transaction can have removed its locks.
+   */
   private static List<Arguments> cases(String name, TransactionOptions options, Shape shape) {
     var lasting = Named.of(name, options.withLockTtl(Duration.ofHours(1)));
     return List.of(Arguments.of(lasting, shape, true), Arguments.of(lasting, shape, false));
@@ -237,7 +239,10 @@ class OutcomeTest {
     }
   }
 
-  /** A lock request can outlive its transaction too, and then sits on top of the commit record. */
+  /**
+   * A lock request can also arrive after its transaction has ended. Its lock then sits on top of
+   * the commit record.
+   */
   @Test
   void aLateLockDoesNotHideACommit() {
     String token = leaveInDoubt(PESSIMISTIC, Shape.ONE_REGION, true);
@@ -308,7 +313,10 @@ class OutcomeTest {
     assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(2));
   }
 
-  /** Waits until the primary key has one record left. It bypasses the proxy, which is waiting. */
+  /**
+   * Waits until the primary key has one record left. This bypasses the proxy, whose thread is
+   * blocked meanwhile.
+   */
   private void collectAllBut(long commitTs, Context region) {
     cluster.pdClient().updateGcSafePoint(db.timestamp()).join();
     MvccGetByKeyRequest records =
@@ -404,7 +412,8 @@ class OutcomeTest {
       locking.add(right, 1);
       assertThat(interruptedCommit(locking)).isExactlyInstanceOf(RutileClientException.class);
 
-      // One that is over a second old first asks PD for the safe point, and is stopped too.
+      // A transaction that is over a second old first asks PD for the safe point, so the interrupt
+      // stops it too.
       RutileClientException failure;
       do {
         Transaction prewriting = db.begin();
@@ -414,7 +423,7 @@ class OutcomeTest {
       assertThat(db.outcome(((UndeterminedException) failure).token().orElseThrow())).isEmpty();
     }
 
-    db.update(txn -> txn.add(right, 10)); // queues behind the older transaction
+    db.update(txn -> txn.add(right, 10)); // This queues behind the older transaction.
     assertThat(db.snapshot().getAll(List.of(left, right)))
         .isEqualTo(Map.of(right, Bytes.ofLong(10)));
   }

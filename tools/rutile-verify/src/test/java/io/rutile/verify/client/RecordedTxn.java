@@ -26,9 +26,9 @@ import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 
 /**
- * Random operations on one transaction or snapshot, and what the application learned from them.
- * Reads of its own writes and repeated reads are checked at once; the rest is for {@link
- * TxnHistory}. Operations start one after another, but reads may complete concurrently.
+ * Runs random operations on one transaction or snapshot, and records what the application learned
+ * from them. Reads of its own writes and repeated reads are checked at once; {@link TxnHistory}
+ * checks the rest. Operations start one after another, but reads may complete concurrently.
  */
 final class RecordedTxn {
   static final String PREFIX = "txn/";
@@ -56,7 +56,7 @@ final class RecordedTxn {
 
   long endedNanos = Operation.OPEN;
 
-  /** An insert has met a value that the transaction itself wrote or locked. */
+  /** Whether an insert hit a value that the transaction itself wrote or locked. */
   boolean mustNotCommit;
 
   private final Set<String> writtenWithoutLock = new HashSet<>();
@@ -122,7 +122,10 @@ final class RecordedTxn {
     return completedFuture(null);
   }
 
-  /** Often the previous key, because the interesting sequences are those on one key. */
+  /**
+   * Often returns the previous key, because the interesting sequences of operations are those on
+   * one key.
+   */
   private String key() {
     if (random.nextBoolean()) {
       lastKey = KEYS.get(random.nextInt(KEYS.size()));

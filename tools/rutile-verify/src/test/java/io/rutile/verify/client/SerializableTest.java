@@ -215,7 +215,10 @@ class SerializableTest {
     assertThatIllegalArgumentException().isThrownBy(() -> SERIALIZABLE.withReadSetLimit(0));
   }
 
-  /** Which of the keys 0 to 6, of which 2 and 4 exist, fail the commit when another writes them. */
+  /**
+   * Returns those of the keys 0 to 6 that make the commit fail when another transaction writes
+   * them. Keys 2 and 4 exist beforehand.
+   */
   private String conflicts(Consumer<Transaction> read) {
     return IntStream.rangeClosed(0, 6)
         .filter(written -> {

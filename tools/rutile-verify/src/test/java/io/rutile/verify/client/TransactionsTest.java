@@ -207,7 +207,10 @@ class TransactionsTest {
     }
   }
 
-  /** Steps on one key: get, getAll, scan, lock and put. Another transaction commits it at x. */
+  /**
+   * Runs steps on one key: get, getAll, scan, lock and put. At step x, another transaction commits
+   * a write to the key.
+   */
   @ParameterizedTest(name = "pessimistic {0}: {1}")
   @CsvSource({
     "false, get put x lock, true", "false, put x lock, true", "false, get x lock put, true",
@@ -575,7 +578,10 @@ class TransactionsTest {
     assertThat(db.snapshot().get(left)).contains(TWO);
   }
 
-  /** Steps on a counter of 10. Another transaction adds 100 at x, and 0 stands for a conflict. */
+  /**
+   * Runs steps on a counter that starts at 10. At step x, another transaction adds 100. A result of
+   * 0 means a conflict.
+   */
   @ParameterizedTest(name = "pessimistic {0}: {1}")
   @CsvSource({
     "false, add x add, 112",

@@ -31,7 +31,9 @@ import java.util.stream.IntStream;
  * records the reported outcomes, and must match the balances in the end. Thread-safe.
  */
 final class TransferWorkload {
-  /** On both sides of the other workloads' keys, and so in several regions. */
+  /**
+   * The accounts sort on both sides of the other workloads' keys, so they lie in several regions.
+   */
   private static final List<Bytes> ACCOUNTS =
       IntStream.range(0, 8).mapToObj(i -> Bytes.of((i % 2 == 0 ? "ann/" : "zoe/") + i)).toList();
 
@@ -53,7 +55,9 @@ final class TransferWorkload {
     this.probes = probes;
   }
 
-  /** GC must not pass this, or an outcome would be too old. */
+  /**
+   * GC must not pass this timestamp, or the outcome of a transfer could no longer be determined.
+   */
   long oldestStartTs() {
     long recent = recentTs.get();
     return open.values().stream().reduce(recent, Math::min);
@@ -92,7 +96,8 @@ final class TransferWorkload {
         txn.add(to, amount);
         return;
       }
-      txn.scan(Range.prefix(Bytes.of("frozen/"))).toList(); // for a serializable one to validate
+      // Gives a serializable transaction a read to validate.
+      txn.scan(Range.prefix(Bytes.of("frozen/"))).toList();
       Map<Bytes, Bytes> balances = txn.getAll(List.of(from, to));
       txn.put(from, Bytes.ofLong(balance(balances, from) - amount));
       txn.put(to, Bytes.ofLong(balance(balances, to) + amount));

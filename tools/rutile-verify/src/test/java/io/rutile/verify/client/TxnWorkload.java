@@ -70,7 +70,8 @@ final class TxnWorkload {
             .withLockTtl(Duration.ofMillis(random.nextInt(4) == 0 ? 20 : 300))
             .withTimeout(Duration.ofMillis(random.nextInt(6) == 0 ? 1 + random.nextInt(50) : 1000))
             .withRetryTimeout(Duration.ofMillis(100));
-    if (random.nextInt(3) == 0) { // so that a busy machine commits too
+    if (random.nextInt(3) == 0) {
+      // Longer limits, so that some transactions also commit on a busy machine.
       options = options.withLockTtl(Duration.ofSeconds(2)).withTimeout(Duration.ofSeconds(10));
     }
     Attempts attempts = new Attempts(mode.pessimistic(), random);

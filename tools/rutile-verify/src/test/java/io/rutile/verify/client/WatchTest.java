@@ -167,7 +167,10 @@ class WatchTest {
     }
   }
 
-  /** It takes many Raft entries, and the first of them makes the watch ask for a resolved ts. */
+  /**
+   * The flashback takes many Raft entries, and the first of them makes the watch ask for a resolved
+   * ts.
+   */
   @Test
   void aFlashbackArrivesWholeAlthoughItsLockIsOutsideThePrefix() throws InterruptedException {
     String[] keys = IntStream.range(1000, 4000).mapToObj(i -> "undo/b" + i).toArray(String[]::new);
@@ -245,7 +248,8 @@ class WatchTest {
   }
 
   /**
-   * A lock outside the prefix holds back the region's resolved ts, so only the watch's advances.
+   * A lock outside the prefix holds back the region's resolved ts, so only the watch's own resolved
+   * ts advances.
    */
   @Test
   void aCommitBelowAWatchsResolvedTsIsReportedButARepeatedCommitIsNot()

@@ -27,7 +27,7 @@ class DataMovementMutantTest {
           "io.rutile.txn.",
           "io.rutile.verify.cluster.");
 
-  /** {@code -Drutile.mutant=TEXT} selects those whose name contains the text. */
+  /** {@code -Drutile.mutant=TEXT} selects the mutants whose name contains the text. */
   static Stream<Fault> faults() {
     String selected = System.getProperty("rutile.mutant", "");
     return DataMovementMutants.all().stream().filter(fault -> fault.toString().contains(selected));

@@ -32,10 +32,12 @@ public final class LivenessSim {
   private static final int STORES = 3;
   private static final byte[] KEY = {'k'};
 
-  /** In either direction, so two clocks differ by almost the tenth that leases allow for. */
+  /**
+   * Applies in either direction, so two clocks can differ by almost the 10% that leases allow for.
+   */
   private static final double DRIFT_MAX = 0.045;
 
-  /** Beyond the longest Raft election timeout. */
+  /** Longer than the longest Raft election timeout. */
   private static final long LONG_NANOS = 25 * SECOND;
 
   private static final List<String> TIMEOUTS = List.of("1s", "1s", "1s", "300ms", "3s", "0s");
@@ -208,7 +210,7 @@ public final class LivenessSim {
     if (random.nextBoolean()) {
       restart(restarting, "0s"); // The lease then lasts for seconds after the restart below.
     }
-    runFor(LONG_NANOS); // A later log truncation would leave the asking follower behind.
+    runFor(LONG_NANOS); // A later log truncation would leave the campaigning follower behind.
     cutRaft(leader, asking);
     cluster.store(asking).onStoreUnreachable(id(leader));
     runFor(LONG_NANOS / 2);

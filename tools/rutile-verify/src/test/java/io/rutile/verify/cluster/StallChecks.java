@@ -57,7 +57,10 @@ final class StallChecks {
     }
   }
 
-  /** Notes the index that each region's replicas have to reach. Log GC keeps adding entries. */
+  /**
+   * Records the index that each region's replicas have to reach. A fixed target is needed because
+   * log GC keeps adding entries.
+   */
   void markProgress() {
     for (int store = 0; store < cluster.size(); store++) {
       for (RegionStatus status : cluster.store(store).regions()) {

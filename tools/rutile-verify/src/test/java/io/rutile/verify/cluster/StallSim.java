@@ -189,7 +189,10 @@ final class StallSim {
 
   // The workload. Any request may be refused, and none is retried.
 
-  /** A unique key reveals a lost write, and an overwritten one a write applied out of order. */
+  /**
+   * Writes two keys. The unique key reveals a lost write, and the overwritten key reveals a write
+   * that was applied out of order.
+   */
   private void write(String key) {
     RegionHeartbeatRequest at = cluster.pd().locate(key.getBytes(UTF_8));
     if (at == null) {
@@ -230,7 +233,7 @@ final class StallSim {
     }
   }
 
-  /** Takes one step toward a voter on every store. */
+  /** Takes one step toward having a voter on every store. */
   private void addPeer(Region region) {
     for (int store = 0; store < STORES; store++) {
       Peer peer = checks.peerOn(store, region);

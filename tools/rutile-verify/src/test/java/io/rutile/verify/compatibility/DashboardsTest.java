@@ -60,7 +60,9 @@ class DashboardsTest {
 
   private static final Pattern SELECTOR = Pattern.compile("\\b[a-z]+_[a-z0-9_]+\\{[^{}]*}");
 
-  /** Series that they query, but that a healthy cluster does not export. */
+  /**
+   * Series that the bundled dashboard and alerts query, but that a healthy cluster does not export.
+   */
   private static final Set<String> RARE =
       Set.of(
           "pd_schedule_operators_count{}",

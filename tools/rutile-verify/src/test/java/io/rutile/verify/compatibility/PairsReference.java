@@ -11,9 +11,15 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The page of the {@link PairTable}, and the RPCs that need no row in it. */
+/**
+ * Generates the reference page for the {@link PairTable}, and lists the RPCs that need no row in
+ * it.
+ */
 final class PairsReference {
-  /** Served by stores, but change no rows: they read, replicate, stage files or tune the store. */
+  /**
+   * RPCs that stores serve but that change no rows: they read, replicate, stage files or tune the
+   * store.
+   */
   private static final Map<String, String> OTHER_RPCS =
       Map.of(
           "tikvpb.Tikv",

@@ -150,7 +150,7 @@ record PublicApi(SortedMap<String, SortedSet<String>> types) {
     }
   }
 
-  /** With the checked exceptions, since adding or removing one breaks callers' source code. */
+  /** Includes the checked exceptions, since adding or removing one breaks callers' source code. */
   private static String parameters(Executable executable) {
     String checked =
         Arrays.stream(executable.getExceptionTypes())

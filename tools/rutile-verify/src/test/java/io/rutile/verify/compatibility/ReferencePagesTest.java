@@ -47,7 +47,9 @@ import picocli.CommandLine.Model.OptionSpec;
 class ReferencePagesTest {
   private static final Path FOLDER = Path.of("../../docs/reference");
 
-  /** Their many subcommands follow the originals, and are listed by name only. */
+  /**
+   * These tools have many subcommands, which follow the original tools and are listed by name only.
+   */
   private static final Set<String> CONTROL_TOOLS = Set.of("pd-ctl", "tikv-ctl");
 
   @Test
@@ -116,7 +118,10 @@ class ReferencePagesTest {
     return list.toString();
   }
 
-  /** PD changes its settings through {@code pd-ctl config}, which they do not declare. */
+  /**
+   * PD's settings are changed through {@code pd-ctl config}, and do not declare whether they can
+   * change online.
+   */
   private static String settings(ConfigMapper<?> mapper, String original, boolean markOnline) {
     StringBuilder page =
         new StringBuilder(

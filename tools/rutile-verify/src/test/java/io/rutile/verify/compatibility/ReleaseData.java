@@ -11,14 +11,17 @@ import java.util.TreeMap;
 
 /**
  * The contents of the fixtures that {@link ReleaseDataWriter} records. They are written in rounds,
- * each of which ends up in a different kind of file. Never change a value: old fixtures hold it.
+ * each of which ends up in a different kind of file. Never change a value, because old fixtures
+ * contain it.
  */
 final class ReleaseData {
   static final Path FOLDER = Path.of("src/test/resources/releases");
   static final String TXN = "txn-";
   static final String RAW = "raw-";
 
-  /** The raw key under which a round's last timestamp is stored, followed by its ordinal. */
+  /**
+   * The prefix of the raw key that stores a round's last timestamp. The round's ordinal follows it.
+   */
   static final String TIMESTAMP = "ts-";
 
   private static final int KEYS = 300;

@@ -23,16 +23,16 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Lists every RPC and whether it is served: it is when a service class overrides its method or a
- * table of handlers names it. Notes, and RPCs that our protocol files lack, come from {@code
- * compatibility-notes.txt}.
+ * Lists every RPC and whether it is served. An RPC is served if a service class overrides its
+ * method or a table of handlers names it. Notes, and RPCs that our protocol files lack, come from
+ * {@code compatibility-notes.txt}.
  */
 final class RpcReference {
   private static final Set<String> TABLES =
       Set.of("io.rutile.server.service.Commands", "io.rutile.importer.service.ImportSstService");
   private static final String PARTLY = "partly: ";
 
-  /** What a client may find at a store or at PD, in the order of the page. */
+  /** The services that a client may find at a store or at PD, in the order of the page. */
   private static final Map<String, String> SERVICES = new LinkedHashMap<>();
 
   static {
@@ -63,7 +63,9 @@ final class RpcReference {
 
   private RpcReference() {}
 
-  /** Whether only PD serves a service, or every server does for diagnostics. */
+  /**
+   * Whether a service is served only by PD, or is the diagnostics service that every server has.
+   */
   static boolean isOutsideStores(String service) {
     List<String> listed = List.copyOf(SERVICES.keySet());
     return listed.indexOf(service) >= listed.indexOf("pdpb.PD")
@@ -123,7 +125,7 @@ final class RpcReference {
       }
       ServiceDescriptor descriptor =
           (ServiceDescriptor) generated(loaded).getMethod("getServiceDescriptor").invoke(null);
-      // A large service has a class of ours between it and the generated one.
+      // A large service has one of our own classes between it and the generated base class.
       Set<String> own = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
       for (Class<?> part = loaded;
           part != Object.class && part.getEnclosingClass() == null;
@@ -159,7 +161,7 @@ final class RpcReference {
     }
   }
 
-  /** What was generated for the service: its base class or interface lies within that. */
+  /** The generated outer class that encloses the service's base class or interface. */
   private static Class<?> generated(Class<?> service) {
     for (Class<?> type = service; type != null; type = type.getSuperclass()) {
       Optional<Class<?>> found =

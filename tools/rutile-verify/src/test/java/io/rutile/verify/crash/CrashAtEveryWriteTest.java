@@ -17,7 +17,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * cluster must restart, converge and keep all acknowledged data, also through a later blackout.
  */
 class CrashAtEveryWriteTest {
-  /** Even the shortest operation has more; fewer would mean that writes bypass the crash points. */
+  /**
+   * Even the shortest operation has more crash points. Fewer would mean that writes bypass them.
+   */
   private static final int MIN_POINTS = 10;
 
   private final long seed = FirstSeed.get();
@@ -54,7 +56,10 @@ class CrashAtEveryWriteTest {
     sweep(operation, Outage.KILL);
   }
 
-  /** The kinds rotate over the points, so four consecutive seeds try each at every point. */
+  /**
+   * The kinds of outage rotate over the points, so four consecutive seeds try each kind at every
+   * point.
+   */
   @Tag("night")
   @ParameterizedTest
   @EnumSource

@@ -8,9 +8,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the points at which the stores of a cluster can crash, just before and just after each
- * write to the engine or the Raft log and after each change of a file, and crashes a store at a
- * chosen one. Owned by: the simulation's thread.
+ * Counts the points at which the stores of a cluster can crash, and crashes a store at a chosen
+ * point. There is a point just before and just after each write to the engine or the Raft log, and
+ * after each change to a file. Owned by: the simulation's thread.
  *
  * <p>Every method of a storage interface is a write unless it is listed as a read, so neither a new
  * call nor a new method needs a change here.
@@ -43,7 +43,10 @@ final class CrashPoints {
           "statistics",
           "usedBytes");
 
-  /** Unwinds the store that crashes. An error, so that the store does not handle it. */
+  /**
+   * Unwinds the stack of the store that crashes. It is an {@code Error}, so that the store does not
+   * handle it.
+   */
   static final class Crash extends Error {
     private static final long serialVersionUID = 1;
 
@@ -54,7 +57,10 @@ final class CrashPoints {
       this.store = store;
     }
 
-    /** Another instance, because try-with-resources cannot suppress an error with itself. */
+    /**
+     * Creates another instance of the same crash, because try-with-resources cannot add an error to
+     * itself as suppressed.
+     */
     Crash(Crash first) {
       super(first.getMessage(), first);
       this.store = first.store;
@@ -69,7 +75,7 @@ final class CrashPoints {
     countdown = point;
   }
 
-  /** No store crashes any more, and one that has crashed may write again. */
+  /** Disables further crashes, and lets a store that has crashed write again. */
   void disarm() {
     countdown = 0;
     unwinding = null;
@@ -117,7 +123,8 @@ final class CrashPoints {
   private void stopIfDead(int store) {
     Crash crash = unwinding;
     if (crash != null && crash.store == store) {
-      throw new Crash(crash); // also from a finally block, which a dead process would not run
+      // This also stops writes from a finally block, which a dead process would not run.
+      throw new Crash(crash);
     }
   }
 

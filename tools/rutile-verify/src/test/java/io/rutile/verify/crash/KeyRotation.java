@@ -26,10 +26,10 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The life of a store's encryption keys, with a crash at one point: encryption is turned on, the
- * data key and the master key rotate (through a KMS too), the cipher changes, and encryption is
- * turned off. Each step is a start that writes a file. A step that crashes is repeated with the
- * same settings.
+ * Takes a store's encryption keys through their life cycle, with a crash at one point: encryption
+ * is turned on, the data key and the master key rotate (through a KMS too), the cipher changes, and
+ * encryption is turned off. In each step the store starts and writes a file. A step that crashes is
+ * repeated with the same settings.
  */
 final class KeyRotation {
   private static final Duration PERIOD = Duration.ofDays(7);
@@ -82,7 +82,10 @@ final class KeyRotation {
     return crashed;
   }
 
-  /** Ends with a power cut, so that what a killed process left unsynced is lost too. */
+  /**
+   * Runs one step. It ends with a power cut, so that any data that a killed process left unsynced
+   * is lost too.
+   */
   private void step(String method, MasterKeySettings master, MasterKeySettings previous)
       throws IOException {
     EncryptionSettings settings = new EncryptionSettings(method, PERIOD, master, previous);

@@ -49,7 +49,10 @@ enum Operation {
     overwriteAndDrain(operator);
   }
 
-  /** Key "a" has changed its staging lane, and the new lane fills up before the old one. */
+  /**
+   * Overwrites key "a", which has moved to another staging lane, and fills the new lane so that it
+   * drains before the old one.
+   */
   private static void overwriteAndDrain(Operator operator) {
     operator.put("a", "after");
     for (int i = 0; i < IndexOptions.SMALL.stagedKeys() / Cf.data().length; i++) {
@@ -80,7 +83,7 @@ enum Operation {
     operator.removeReplica("a", LAST);
   }
 
-  /** The new peer follows the old one on the same store. */
+  /** The new peer replaces the old one on the same store. */
   private static void replaceReplica(CrashRun run, Operator operator) {
     setUp(run, operator, 3);
     begin(run, operator);

@@ -4,17 +4,17 @@ import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
-/** What a crash takes down, and which unsynced writes it loses. */
+/** Which stores a crash takes down, and which unsynced writes are lost. */
 enum Outage {
   /** The process is killed; the operating system keeps all its writes. */
   KILL(false, false),
-  /** The machine loses power, and every unsynced write. */
+  /** The machine loses power, and every unsynced write is lost. */
   POWER_CUT(true, true),
   /** The machine loses power after the Raft log and the files' names happened to reach the disk. */
   POWER_CUT_LOSING_ENGINE_WRITES(true, false),
   /** The machine loses power after the engine's WAL happened to reach the disk. */
   POWER_CUT_LOSING_LOG_WRITES(false, true),
-  /** All machines lose power, so no replica can make up for another. */
+  /** All machines lose power, so no replica can restore what another has lost. */
   BLACKOUT(true, true);
 
   private final boolean losesEngineWrites;

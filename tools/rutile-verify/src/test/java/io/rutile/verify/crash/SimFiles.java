@@ -32,8 +32,8 @@ import java.util.stream.Stream;
  * An in-memory file system that can simulate a power loss. Code reaches it through {@link #root}
  * and {@code java.nio.file}, so every write is observed. Owned by: the simulation's thread.
  *
- * <p>It guarantees no more than POSIX does: contents are durable once the file is synced, and a
- * name once its directory is. Only directories are durable immediately.
+ * <p>It guarantees no more than POSIX does: a file's contents are durable once the file is synced,
+ * and its name is durable once its directory is synced. Only directories are durable immediately.
  */
 final class SimFiles extends FileSystemProvider {
   /** Sees every change, and may crash the process that makes it. */

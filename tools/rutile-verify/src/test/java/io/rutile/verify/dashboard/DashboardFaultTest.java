@@ -22,8 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("night")
 class DashboardFaultTest {
   /**
-   * Twice the five seconds that the page promises, for a loaded test machine, and half of what
-   * heartbeats would take. {@code StoreWatchTest} pins the exact detection time.
+   * Twice the five seconds that the page promises, to allow for a loaded test machine, and half the
+   * time that detection by heartbeats would take. {@code StoreWatchTest} pins the exact detection
+   * time.
    */
   private static final Duration PROMPTLY = Duration.ofSeconds(10);
 
@@ -49,7 +50,7 @@ class DashboardFaultTest {
   static void stop() {
     try (Browser _ = browser;
         ClusterProcesses _ = cluster) {
-      // Closes whichever has started.
+      // Closes whichever of the two has started.
     }
   }
 

@@ -8,7 +8,8 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The procedures of docs/deploying.md on one release of the chart. Each step needs the one before.
+ * Runs the procedures of docs/deploying.md on one release of the chart. Each step depends on the
+ * previous one.
  */
 final class ChartLifecycle {
   static final String SMALL = "store.config=storage.reserve-space = 0";
@@ -65,7 +66,10 @@ final class ChartLifecycle {
         .contains("zone-1", "zone-2", "node-1");
   }
 
-  /** Kubernetes deletes a second pod of each set, so only their stop hooks keep the majorities. */
+  /**
+   * Kubernetes deletes a second pod of each StatefulSet, so only the stop hooks of those pods
+   * preserve the quorums.
+   */
   void restartWhileTheNodeIsAway() throws Exception {
     assertRefused(size(3, 3), "db-pd-0 is not ready");
     List<PodWorker> next = List.of(kubernetes.pod("db-pd-2"), kubernetes.pod("db-store-2"));
@@ -76,7 +80,9 @@ final class ChartLifecycle {
     cluster.awaitCommits(3);
   }
 
-  /** The stop hooks must wait through all of this, and then let the rollout finish. */
+  /**
+   * The stop hooks must keep waiting during the whole recovery, and then let the rollout finish.
+   */
   void returnTheNodeWithoutItsVolumes() throws Exception {
     long lost = cluster.storeId("db-store-0");
     kubernetes.loseVolumes("db-pd-0", "db-store-0");
@@ -146,7 +152,10 @@ final class ChartLifecycle {
     assertThat(checkLogs(event)).as(result.output()).contains(reason);
   }
 
-  /** Helm cannot print them, because {@link Kubelet} serves no logs. */
+  /**
+   * Returns the logs of the check's pods. Helm cannot print them, because {@link Kubelet} serves no
+   * logs.
+   */
   private String checkLogs(String event) throws Exception {
     String path = KubeApi.NAMESPACE + "pods?labelSelector=job-name=db-" + event + "-check";
     StringBuilder logs = new StringBuilder();

@@ -38,7 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Each key has one writer, since TiKV's clients may apply a raw put twice.
  */
 final class ClientSession {
-  /** Keys begin with a number below this, so that they can be split into as many regions. */
+  /** Keys begin with a number below this one, so that they can be split into that many regions. */
   static final int SHARDS = 4;
 
   private static final long PAUSE_MILLIS = 100;
@@ -64,7 +64,7 @@ final class ClientSession {
     Thread.ofPlatform().daemon().start(rounds);
   }
 
-  /** Waits until every client has, from now on, used every shard without an error. */
+  /** Waits until every client has used every shard without an error, counting from now. */
   static void awaitProgress(List<ClientSession> sessions, String after) {
     sessions.forEach(session -> session.streak.set(0));
     for (ClientSession session : sessions) {

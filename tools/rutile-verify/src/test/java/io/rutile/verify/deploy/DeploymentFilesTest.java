@@ -42,7 +42,7 @@ class DeploymentFilesTest {
         .allSatisfy(name -> assertThat(LICENSES.resolve(name + ".txt")).isNotEmptyFile());
   }
 
-  /** The words of every such field, whose continuation lines are indented. */
+  /** The words of every field with this name. A field's continuation lines are indented. */
   private static List<String> noticeValues(String field) throws IOException {
     return Pattern.compile("(?m)^" + field + ": (.+(?:\\n .+)*)")
         .matcher(Files.readString(LICENSES.resolve("NOTICES.txt")))

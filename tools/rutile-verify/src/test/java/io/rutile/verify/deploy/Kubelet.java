@@ -14,8 +14,8 @@ import java.util.concurrent.Future;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Stands in for the kubelets of all nodes, a volume provisioner and the cluster's DNS. It decides
- * nothing: it runs the pods that the scheduler has bound, until they are deleted.
+ * Stands in for the kubelets of all nodes, a volume provisioner and the cluster's DNS. It makes no
+ * scheduling decisions: it runs the pods that the scheduler has bound, until they are deleted.
  *
  * <p>Owned by: its own thread, which polls the API. Any thread may read the workers and failures.
  */
@@ -103,7 +103,10 @@ final class Kubelet implements AutoCloseable {
     }
   }
 
-  /** The volume of a StatefulSet's pod N is local to node-N. Any node can attach the others. */
+  /**
+   * The volume of a StatefulSet's pod N is local to node-N. All other volumes can be attached to
+   * any node.
+   */
   private void provision(JsonNode claim) throws IOException {
     String name = KubeApi.name(claim);
     String affinity =
@@ -156,7 +159,7 @@ final class Kubelet implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
-    byName.values().forEach(PodWorker::breakDown); // which ends their hooks
+    byName.values().forEach(PodWorker::breakDown); // Killing the containers also ends their hooks.
     threads.close();
   }
 }

@@ -32,7 +32,7 @@ final class Kubernetes implements AutoCloseable {
   private final List<Runnable> invariants = new ArrayList<>();
 
   /**
-   * @param images by name, the mounts that turn Rutile's image into another
+   * @param images for each image name, the mounts that turn Rutile's image into that image
    */
   Kubernetes(Pods pods, Map<String, List<String>> images) throws IOException, InterruptedException {
     Programs.assumeInstalled(
@@ -103,7 +103,7 @@ final class Kubernetes implements AutoCloseable {
     return kubelet.workers().get(name);
   }
 
-  /** The pods with this prefix that have become ready, and have not had a signal since. */
+  /** The pods with this prefix that have become ready, and have not been sent a signal since. */
   List<PodWorker> serving(String prefix) {
     return kubelet.workers().values().stream()
         .filter(pod -> pod.name().startsWith(prefix))

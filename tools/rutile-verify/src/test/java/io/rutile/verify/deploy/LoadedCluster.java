@@ -90,7 +90,8 @@ final class LoadedCluster {
           String move =
               "{\"name\":\"transfer-peer\",\"region_id\":%s,\"from_store_id\":%s,\"to_store_id\":%d}"
                   .formatted(region.get("id"), region.at("/peers/0/store_id"), store);
-          // PD refuses this while the region has another operator, such as the last of these.
+          // PD rejects this while the region has another operator, such as the one from the
+          // previous attempt.
           client.exec(List.of("curl", "--max-time", "5", pd + "/pd/api/v1/operators", "-d", move));
           return false;
         });

@@ -17,7 +17,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A container of {@link Pods}. Its process 1 is the child of {@code process}, which ends with it.
+ * A container of {@link Pods}. Its PID 1 is the child of {@code process}, which exits when that
+ * child does.
  */
 record Pod(Process process, String address, Path log) {
   /** Empty until the process has entered the image, and after it has ended. */
@@ -28,7 +29,7 @@ record Pod(Process process, String address, Path log) {
         .findAny();
   }
 
-  /** Runs a command of the image inside, as {@code kubectl exec} and probes do. */
+  /** Runs a command inside the container, as {@code kubectl exec} and probes do. */
   Programs.Result exec(List<String> command) throws IOException, InterruptedException {
     Optional<ProcessHandle> init = init();
     if (init.isEmpty()) {

@@ -42,7 +42,10 @@ record PodVolumes(Pods pods, KubeApi api, JsonNode pod) {
     return mounts;
   }
 
-  /** Like a new file system, it belongs to root, unless the pod has an {@code fsGroup}. */
+  /**
+   * Returns a claim's volume. Like a new file system, it belongs to root, unless the pod has an
+   * {@code fsGroup}.
+   */
   private Path claim(String name) throws IOException {
     Path volume =
         pods.volume(

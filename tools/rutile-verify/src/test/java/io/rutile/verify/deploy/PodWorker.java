@@ -137,7 +137,10 @@ final class PodWorker implements Callable<Void> {
     return variables;
   }
 
-  /** Probes the container until it exits or the pod is deleted: every second, until it is ready. */
+  /**
+   * Probes the container until it exits or the pod is deleted. Until the container is ready, it is
+   * probed every second.
+   */
   private void supervise() throws IOException, InterruptedException {
     report("Running", false);
     JsonNode probe = spec.path("readinessProbe");

@@ -12,9 +12,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Writes as a store's apply workers do: each key belongs to one lane, and passes to another only
- * after a write in the shared lane, as in a split. Neighboring rows get different lanes, so that
- * every scan has to merge them.
+ * Writes as a store's apply workers do: each key belongs to one lane, and moves to another lane
+ * only after a write in the shared lane, as in a split. Neighboring rows get different lanes, so
+ * that every scan has to merge the lanes.
  */
 final class ApplyLanes extends ForwardingEngine {
   private static final int WRITES_PER_HANDOVER = 40;
@@ -72,7 +72,9 @@ final class ApplyLanes extends ForwardingEngine {
     return parts;
   }
 
-  /** Covers only whole groups of an encoded key, so a row's lock and versions share a lane. */
+  /**
+   * Hashes only the whole groups of an encoded key, so that a row's lock and versions share a lane.
+   */
   private static int rowHash(byte[] key) {
     int groups = (key.length - 1) / GROUP_BYTES;
     return Arrays.hashCode(groups == 0 ? key : Arrays.copyOf(key, 1 + groups * GROUP_BYTES));

@@ -51,7 +51,7 @@ final class BulkLoads {
     return entries.computeIfAbsent(cf, absent -> new TreeMap<>(Bytes.ORDER));
   }
 
-  /** Records with the hints and optional fields that a replica gets from a TiKV leader. */
+  /** Writes records with the hints and optional fields that a replica gets from a TiKV leader. */
   void writeAsTikv() {
     StoreModel model = f.model;
     boolean deletes = f.oneIn(2);
@@ -74,7 +74,8 @@ final class BulkLoads {
             new Write(WriteType.PUT, startTs, bytes(value), true, 0L, LastChange.UNKNOWN, 1));
         model.addVersion(key, commitTs, new Version(startTs, value));
       } else {
-        // TiKV says "does not exist" above a Delete too, and the distance is only an estimate.
+        // TiKV also writes "does not exist" above a Delete, and its distance to the last change is
+        // only an estimate.
         LastChange hint =
             absent
                 ? LastChange.NOT_EXIST
@@ -100,7 +101,10 @@ final class BulkLoads {
     f.model.rows.forEach((key, versions) -> backup.put(key, new TreeMap<>(versions)));
   }
 
-  /** Puts back old versions with their timestamps: the newest as BR does, or all as a log does. */
+  /**
+   * Restores old versions with their timestamps: only the newest as BR does, or all of them as a
+   * log restore does.
+   */
   void restore(Run emptied) {
     boolean newestOnly = f.oneIn(2);
     backup
@@ -120,7 +124,10 @@ final class BulkLoads {
     load(true);
   }
 
-  /** A snapshot of a region of transactional keys, with a transaction that this store missed. */
+  /**
+   * Installs a Raft snapshot of a region of transactional keys, which includes a transaction that
+   * this store missed.
+   */
   void installTxnSnapshot() {
     Run run = f.txnKeys.run(f.random, f.pick(List.of(3, 60)));
     copy(run.encoded());

@@ -33,7 +33,7 @@ record Flashback(Fixture f, Run run, long toTs, long startTs) {
       prepare();
     }
     meanwhile.run();
-    // The locked key always gets a version. Which one it is depends on what GC has left.
+    // The locked key always gets a version. Which key is locked depends on what GC has left.
     List<String> locked =
         run.keys().stream()
             .filter(key ->

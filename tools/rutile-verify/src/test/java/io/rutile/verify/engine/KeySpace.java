@@ -48,7 +48,10 @@ final class KeySpace {
 
   private final List<String> keys;
 
-  /** In half of the histories the keys differ in length, and so in their number of groups. */
+  /**
+   * In half of the histories the keys differ in length, and so in their number of memcomparable
+   * groups.
+   */
   private KeySpace(String prefix, int size, SplittableRandom random) {
     int lengths = random.nextBoolean() ? 1 : 7;
     keys =

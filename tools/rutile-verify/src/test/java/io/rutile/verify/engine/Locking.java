@@ -75,7 +75,7 @@ record Locking(Fixture f, long startTs, String primary) {
 
   /**
    * The expected error, if any. An exclusive request that is blocked by shared locks also closes
-   * the key to new ones.
+   * the key to new shared locks.
    */
   private @Nullable String refusal(PessimisticLockRequest request, Mutation mutation) {
     String key = text(mutation.getKey());

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * No optimization may change the result of a read. A seeded history of transactions, raw writes,
- * range deletions, restores, snapshots, GC, flushes, compactions and restarts ages the data on
- * RocksDB, with other options after each restart, and every way to read it must agree with the
- * model.
+ * Checks that no optimization changes the result of a read. A seeded history of transactions, raw
+ * writes, range deletions, restores, snapshots, GC, flushes, compactions and restarts ages the data
+ * on RocksDB, with different options after each restart. Every way of reading the data must agree
+ * with the model.
  *
  * <p>A seed fixes the operations, options and thresholds, but not the timing of background
  * compactions.
@@ -51,7 +51,8 @@ class MetamorphicTest {
   }
 
   private static void run(SeedRange seeds, Path root, boolean transactional, int steps) {
-    // The block reader checks itself when it is first opened, and needs its defaults for that.
+    // The block reader runs a self-check when it is first opened, which needs the default
+    // thresholds.
     RocksKvEngine.open(root.resolve("first"), RocksConfig.small()).close();
     seeds.forEach(seed -> {
       Thresholds.draw(seed);

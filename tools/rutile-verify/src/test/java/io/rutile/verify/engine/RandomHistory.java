@@ -79,7 +79,10 @@ final class RandomHistory implements AutoCloseable {
     }
   }
 
-  /** Each history has its own mix, so that some have long stretches without an operation. */
+  /**
+   * Each history has its own weights, so that some histories go for a long time without a given
+   * operation.
+   */
   private void add(String name, int weight, Runnable action) {
     operations.add(new Operation(name, weight * (1 + f.random.nextInt(3)), action));
   }
@@ -159,7 +162,9 @@ final class RandomHistory implements AutoCloseable {
     loads.restore(run);
   }
 
-  /** The safe point may stop anywhere in the history, so that garbage is only half collected. */
+  /**
+   * The safe point may stop anywhere in the history, so that only part of the garbage is collected.
+   */
   private void collect() {
     StoreModel model = f.model;
     model.advanceSafePoint(

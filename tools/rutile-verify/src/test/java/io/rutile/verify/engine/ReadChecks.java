@@ -191,7 +191,7 @@ record ReadChecks(Fixture f) {
     }
   }
 
-  /** A range's properties count at least what GC must keep. */
+  /** A range's MVCC properties must count at least the versions that GC has to keep. */
   private void countVersions(Run run) {
     Map<String, String> found =
         RangeProperties.of(f.stack.engine, version(run.start(), -1), version(run.end(), -1));

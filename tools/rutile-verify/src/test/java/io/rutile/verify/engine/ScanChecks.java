@@ -127,7 +127,9 @@ record ScanChecks(Fixture f) {
     return f.stack.await(f.stack.coprocessor.serve(request.setCacheIfMatchVersion(-1).build()));
   }
 
-  /** The first key that cannot be read must fail the whole request, and nothing else may. */
+  /**
+   * The first key that cannot be read must fail the whole request, and nothing else may fail it.
+   */
   private static boolean failedAsExpected(
       Response response, List<String> keys, View view, List<String> expected) {
     if (response.getOtherError().contains("RcCheckTs")

@@ -193,7 +193,10 @@ final class StackUnderTest implements AutoCloseable {
     return random.nextInt(4) > 0;
   }
 
-  /** Runs code that sends requests, as an event loop does if inline requests are on. */
+  /**
+   * Runs code that sends requests. If inline requests are enabled, it runs as it would on an event
+   * loop.
+   */
   void asClient(Runnable requests) {
     if (inline) {
       RequestScope.run(
@@ -224,7 +227,7 @@ final class StackUnderTest implements AutoCloseable {
     return response.join();
   }
 
-  /** Submits requests as one frame, and returns the responses in their order. */
+  /** Submits requests as one frame, and returns the responses in request order. */
   <Q, R> List<R> awaitFrame(List<Q> requests, BiConsumer<List<Q>, BatchSink<R>> call) {
     TreeMap<Integer, R> responses = new TreeMap<>();
     call.accept(
@@ -239,7 +242,7 @@ final class StackUnderTest implements AutoCloseable {
     return List.copyOf(responses.values());
   }
 
-  /** The region as backups and CDC read it. */
+  /** A snapshot of the region, as backups and CDC read it. */
   RegionSnapshot regionSnapshot() {
     return await(gate.snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
   }

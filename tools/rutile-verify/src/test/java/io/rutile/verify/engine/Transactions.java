@@ -143,7 +143,8 @@ final class Transactions {
             .setLockTtl(LOCK_TTL_MILLIS)
             .setForUpdateTs(pessimistic ? f.model.nextTs() : 0)
             .setAssertionLevel(assertionLevel(txn));
-    // The store sorts a large optimistic request, which would change its first error.
+    // Optimistic keys stay in order, because the store sorts a large optimistic request, which
+    // would change its first error.
     for (String key : pessimistic ? f.inAnyOrder(keys) : keys) {
       request.addMutations(mutation(txn, key, pessimistic));
       if (pessimistic) {
@@ -212,7 +213,7 @@ final class Transactions {
     }
   }
 
-  /** Only a strict level is certain to notice a wrong assertion. */
+  /** Only the strict level is certain to detect a wrong assertion. */
   private AssertionLevel assertionLevel(Txn txn) {
     return txn.careless() ? AssertionLevel.Strict : AssertionLevel.forNumber(f.random.nextInt(3));
   }

@@ -73,8 +73,9 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
   }
 
   /**
-   * Whether a read may refuse the key although its value is settled: a newer Lock or Rollback
-   * record counts as a conflict, unless a scan skips it with a dead range.
+   * Whether a read is allowed to report a conflict on the key, even if its value has not changed. A
+   * newer Lock or Rollback record counts as a conflict, unless a scan skips it as part of a dead
+   * range.
    */
   boolean mayConflict(String key) {
     return context.getIsolationLevel() == IsolationLevel.RCCheckTS
@@ -101,7 +102,10 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
         key, keyOnly ? "" : value, needCommitTs ? model.versions(key).floorKey(timestamp()) : 0);
   }
 
-  /** Deleting a deleted row changes nothing, and a scan may skip that with a dead range. */
+  /**
+   * Deleting an already deleted row changes nothing, and a scan may skip that Delete as part of a
+   * dead range.
+   */
   private boolean changesLater(String key) {
     boolean exists = model.valueAt(key, timestamp()) != null;
     return model.versions(key).tailMap(timestamp(), false).values().stream()

@@ -47,7 +47,7 @@ final class BatchCommandsTarget implements FuzzTarget {
     node = OneNode.start(directory, Map.of());
     channel = channels.channel(node.store.address());
     try (OneNode.Client client = node.client()) {
-      // Jazzer runs the seeds on another cluster, which would refuse this one's ID.
+      // Jazzer runs the seeds on another cluster, which would reject this cluster's ID.
       context = client.context(KEY.toByteArray()).toBuilder().clearClusterId().build();
     }
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Mutation tests: the scenarios of {@link InterleavingTest} must detect every mutant. */
 @Tag("night")
 class InterleavingMutantTest {
-  /** Enough for each bug; a run ends with the first interleaving that shows it. */
+  /** Enough to find each bug. A run ends with the first interleaving that exposes the bug. */
   private static final int INTERLEAVINGS = 5_000;
 
   static Stream<Arguments> mutants() {

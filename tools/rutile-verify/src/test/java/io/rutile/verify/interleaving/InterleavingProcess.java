@@ -11,8 +11,8 @@ import java.util.List;
 
 /** A finished JVM that ran {@link InterleavingRun}. */
 record InterleavingProcess(int exitCode, String output) {
-  // Lincheck finds hangs itself. These only end a stuck JVM, and must allow for a busy machine,
-  // where its spinning threads are many times slower.
+  // Lincheck finds hangs itself. These timeouts only end a stuck JVM, and must allow for a busy
+  // machine, where Lincheck's spinning threads are many times slower.
   private static final Duration BASE_TIMEOUT = Duration.ofMinutes(4);
   private static final Duration TIMEOUT_PER_INTERLEAVING = Duration.ofMillis(100);
 

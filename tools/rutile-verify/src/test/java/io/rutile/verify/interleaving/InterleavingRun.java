@@ -18,8 +18,8 @@ final class InterleavingRun {
 
   /**
    * The first interleaving instruments every class that it reaches, which takes seconds of CPU. On
-   * a busy machine, Lincheck's default of 30 s would report that as a hang. It finds deadlocks and
-   * livelocks without a clock.
+   * a busy machine, Lincheck's default of 30 s would report that as a hang. Lincheck does not need
+   * the timeout to find deadlocks and livelocks.
    */
   private static final Duration INTERLEAVING_TIMEOUT = Duration.ofMinutes(4);
 
@@ -75,7 +75,7 @@ final class InterleavingRun {
       scenario.run();
     } catch (IllegalStateException broken) {
       if (scenario instanceof TwoThreadScenario) {
-        throw broken; // Lincheck would take the sequential result for the right one.
+        throw broken; // Lincheck would accept the sequential result as the correct one.
       }
       System.out.println("fails without Lincheck: " + broken.getMessage());
     }

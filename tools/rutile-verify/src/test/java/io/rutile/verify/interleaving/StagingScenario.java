@@ -10,8 +10,8 @@ import io.rutile.engine.staging.StagedEngine;
 import java.util.Set;
 
 /**
- * Two lanes move a lock each, through staging, drains and direct writes, and one of them also
- * writes in the shared lane. Each reads the other's keys meanwhile.
+ * Two lanes each move a lock through staging, drains and direct writes, and one of them also writes
+ * in the shared lane. Meanwhile, each reads the other's keys.
  *
  * <p>Fails when a snapshot shows part of a batch, goes back in time or misses a finished write, and
  * when the engine ends up with anything but the last batches.

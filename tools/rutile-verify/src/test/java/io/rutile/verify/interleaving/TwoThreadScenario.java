@@ -12,7 +12,10 @@ public interface TwoThreadScenario extends Runnable {
   /** Runs after both threads. */
   void check();
 
-  /** Whether a class is immutable or confined to a thread, so that no switch in it matters. */
+  /**
+   * Whether a class is immutable or confined to a thread, so that thread switches inside it do not
+   * matter.
+   */
   boolean isUnshared(String className);
 
   @Override

@@ -72,7 +72,7 @@ final class GoCommits implements AutoCloseable {
   }
 
   /**
-   * Runs transactions up to the requests that decide them.
+   * Runs transactions and pauses them just before the requests that decide their outcome.
    *
    * @param backoff how long the client retries before it gives up
    */

@@ -34,7 +34,10 @@ class ReleasedGoClientTest {
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
 
-  /** A leader keeps proposing for long enough after a fault that the paused requests reach it. */
+  /**
+   * With these timers, a leader keeps proposing for long enough after a fault that the paused
+   * requests reach it.
+   */
   private static final String TIMERS =
       """
       raft-election-timeout-ticks = 100

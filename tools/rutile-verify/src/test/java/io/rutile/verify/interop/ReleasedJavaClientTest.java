@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleasedJavaClientTest {
   private static final int STORES = 3;
 
-  /** A leader keeps proposing for long enough after a fault that the writes reach it. */
+  /**
+   * With these timers, a leader keeps proposing for long enough after a fault that the writes reach
+   * it.
+   */
   private static final String TIMERS =
       """
       raft-election-timeout-ticks = 100

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class LayeringTest {
   private static final String ROOT = "io.rutile.";
 
-  /** The other modules that each module may use. */
+  /** For each module, the other modules that it may use. */
   private static final Map<String, Set<String>> MAY_USE =
       Map.ofEntries(
           Map.entry("proto", Set.of()),
@@ -97,7 +97,7 @@ class LayeringTest {
   private static final Set<String> CLOUD_PACKAGES =
       Set.of("io.rutile.backup.storage", "io.rutile.backup.kms");
 
-  /** Library package to the packages that may use it. */
+  /** For each library package, the packages that may use it. */
   private static final Map<String, Set<String>> LIBRARIES =
       Map.of(
           "org.rocksdb",

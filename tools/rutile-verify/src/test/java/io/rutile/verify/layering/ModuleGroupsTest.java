@@ -22,7 +22,7 @@ class ModuleGroupsTest {
   private static final Pattern DEPENDENCY = Pattern.compile("(?s)<dependency>.*?</dependency>");
   private static final Pattern ARTIFACT = Pattern.compile("<artifactId>(rutile-.+)</artifactId>");
 
-  /** Group to the groups whose modules it may depend on. */
+  /** For each group, the groups whose modules it may depend on. */
   private static final Map<String, Set<String>> MAY_USE =
       Map.of(
           "lib", Set.of("lib"),

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 abstract class PackageOrderRules {
   private static final String STORE = "io.rutile.store";
 
-  /** Packages of the store; each may use those of the levels before its own. */
+  /** The store's packages by level. A package may use those of earlier levels. */
   private static final List<Set<String>> STORE_LEVELS =
       List.of(
           Set.of(".settings", ".agent", ".disk"),

@@ -22,8 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Builds the projects in {@code examples} as a user would, against this build's libraries. Those
- * are installed into a private repository in front of the user's, which stays unchanged.
+ * Builds the projects in {@code examples} as a user would, against this build's libraries. The
+ * libraries are installed into a private Maven repository that takes precedence over the user's
+ * repository, which stays unchanged.
  */
 @Tag("night")
 class ExamplesTest {

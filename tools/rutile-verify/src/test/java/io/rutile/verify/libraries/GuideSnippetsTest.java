@@ -32,7 +32,7 @@ class GuideSnippetsTest {
       Pattern.compile("(?ms)^(?:<!-- From (\\S+) -->\\R)?```java\\R(.*?)^```");
   private static final Pattern CLASS = Pattern.compile("(?m)^(?:public |final )*class (\\w+)");
 
-  /** On one line, so that errors have the line numbers of the guide. */
+  /** The imports are on one line, so that compiler errors have the line numbers of the guide. */
   private static final String IMPORTS =
       "import static org.junit.jupiter.api.Assertions.*; import io.rutile.client.*;"
           + " import io.rutile.testing.*; import java.nio.file.*; import java.time.*;"

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The base of tests that send requests of ten times the usual size or more to a store with a 512 MB
- * heap. Each must succeed or fail with a clear error, and the store must keep serving. It exits on
- * OutOfMemoryError.
+ * heap. Each request must succeed or fail with a clear error, and the store must keep serving. The
+ * store exits on OutOfMemoryError.
  */
 @Timeout(600)
 abstract class LargeRequestsFixture {

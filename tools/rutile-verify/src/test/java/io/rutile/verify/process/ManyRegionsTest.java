@@ -50,7 +50,7 @@ class ManyRegionsTest {
   private static final long RESTART_MILLIS_MAX = 20_000;
   private static final long RSS_MIB_MAX = 1_200;
 
-  /** The goal is 5%, which slow machines miss: they have measured up to 5.5%. */
+  /** The goal is 5%, but slow machines miss it: they have measured up to 5.5%. */
   private static final double IDLE_CORE_MAX = 0.08;
 
   private static final Pattern PEERS =

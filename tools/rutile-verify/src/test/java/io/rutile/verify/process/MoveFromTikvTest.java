@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Migrates three stores from a real TiKV to Rutile and back, under a real PD and a bank workload. A
- * consistency check runs every two seconds, and a store of either kind exits if it differs from its
- * leader.
+ * consistency check runs every two seconds, and a store of either kind exits if one of its replicas
+ * differs from the leader.
  */
 @Tag("night")
 @EnabledIfSystemProperty(named = "rutile.tikv", matches = ".+")

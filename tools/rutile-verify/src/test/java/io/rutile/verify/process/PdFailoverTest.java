@@ -28,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Repeatedly kills or pauses the leader of three PD processes, or transfers its leadership, while
- * clients request timestamps. Each must exceed all that were returned before it was requested.
+ * clients request timestamps. Each timestamp must exceed all that were returned before it was
+ * requested.
  *
  * <p>The outages are printed but not asserted, since they depend on the machine. A fault begins
  * only when all members are up, so that each outage covers one failover.

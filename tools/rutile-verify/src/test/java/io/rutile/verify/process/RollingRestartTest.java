@@ -41,7 +41,8 @@ class RollingRestartTest {
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3);
         Connections connections = new Connections(cluster.pdEndpoint())) {
       PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());
-      // By default, PD gives an empty store a leader only from a store that has at least 11.
+      // By default, PD gives an empty store a leader only from a store that has at least 11
+      // leaders.
       ctl.run("config", "set", "tolerant-size-ratio", "1");
       cluster.await("three replicas", () -> connections.replicated(3));
       PutLatency puts = new PutLatency(connections, "load", REGIONS);
@@ -64,7 +65,7 @@ class RollingRestartTest {
           cluster.await("clients make progress", () -> registers.answered() > answered + 200);
         }
         assertThat(transfersTo(cluster, id, from)).as("seed %d", seed).isEmpty();
-        // An election may have brought one back.
+        // An election may have brought a leader back to the store.
         cluster.await("store " + id + " leads nothing", () -> leaders(connections, id) == 0);
         cluster.stop(store);
         cluster.restart(store);

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  * near-minimal number of moves, without moving a region twice or failing a write.
  *
  * <p>PD has its default limits, but its tolerance is lowered to one region, since the default would
- * tolerate an imbalance of 80 small ones. Scheduling is paused until the new store has started, to
- * separate the latency of the moves from that of its startup.
+ * tolerate an imbalance of 80 small regions. Scheduling is paused until the new store has started,
+ * to separate the latency impact of the moves from that of the store's startup.
  */
 class ScaleOutTest {
   private static final int REGIONS = 80;

@@ -90,8 +90,8 @@ final class SmallHeapStore implements AutoCloseable {
   }
 
   /**
-   * Calls the region of a key, and retries what clients retry. A request that stays busy fails the
-   * test.
+   * Sends a request to the region of a key, and retries the errors that clients retry. The test
+   * fails if the store keeps reporting that it is busy.
    */
   <R extends Message> R call(ByteString key, Function<Context, R> request) {
     return Awaitility.await()

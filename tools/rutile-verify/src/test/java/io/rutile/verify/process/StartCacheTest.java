@@ -109,7 +109,8 @@ class StartCacheTest {
   }
 
   /**
-   * Writes a cache with the modification time of the newest jar, here the first, as training does.
+   * Writes a cache and gives it the modification time of the newest jar, as training does. Here the
+   * first jar is the newest.
    */
   private void train(String cache, byte[] content) throws IOException {
     for (Path jar : jars()) {

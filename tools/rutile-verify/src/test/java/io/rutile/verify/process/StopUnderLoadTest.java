@@ -69,7 +69,7 @@ class StopUnderLoadTest {
   }
 
   /**
-   * Advances the safe point to now. The store learns it at its next start, when no client reads
+   * Advances the safe point to now. The store learns of it at its next start, when no client reads
    * below it any more.
    */
   private static void advanceSafePoint(PdClient pd) {

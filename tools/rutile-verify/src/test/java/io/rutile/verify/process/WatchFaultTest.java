@@ -174,7 +174,7 @@ class WatchFaultTest {
       } catch (UndeterminedException e) {
         undeterminedValues.add(value);
       } catch (ConflictException | UnavailableException e) {
-        // It had no effect, which the comparison will confirm.
+        // The transaction had no effect, which the final comparison will confirm.
       }
     }
   }
@@ -208,7 +208,10 @@ class WatchFaultTest {
     await().atMost(LONG_TIMEOUT).ignoreExceptionsInstanceOf(PdException.class).until(condition);
   }
 
-  /** Orders the region that begins at the key to merge into the one before; true once it has. */
+  /**
+   * Asks PD to merge the region that begins at the key into its left neighbor. Returns true once
+   * the merge has happened.
+   */
   private static boolean isMerged(PdHttp pages, Connections source, byte[] border) {
     List<RegionInfo> regions = source.regions();
     for (int i = 1; i < regions.size(); i++) {
@@ -221,7 +224,7 @@ class WatchFaultTest {
     return true;
   }
 
-  /** PD refuses while an earlier order is in progress. */
+  /** PD rejects the request while an earlier operator is in progress. */
   private static void order(PdHttp pages, RegionInfo from, RegionInfo into) {
     try {
       String unused =
@@ -232,7 +235,7 @@ class WatchFaultTest {
                   "source_region_id", from.region().getId(),
                   "target_region_id", into.region().getId()));
     } catch (RutileException e) {
-      // The next look orders it again.
+      // The next poll requests the merge again.
     }
   }
 }

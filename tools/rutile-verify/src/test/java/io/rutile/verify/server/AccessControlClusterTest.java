@@ -98,7 +98,9 @@ class AccessControlClusterTest {
     assertThatThrownBy(() -> PdServer.start(plain)).hasMessageContaining("needs TLS");
   }
 
-  /** Alice reads her keys and no others, by RPC and by batch. */
+  /**
+   * Checks that Alice can read her own keys and no others, both by unary RPC and by BatchCommands.
+   */
   private void assertConfined(String address, String... headers) throws Exception {
     assertThat(read("alice", address, "a/1", headers).isOk()).isTrue();
     assertThat(read("alice", address, "b/1", headers).getDescription())

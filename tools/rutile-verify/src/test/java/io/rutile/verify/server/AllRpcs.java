@@ -52,7 +52,7 @@ final class AllRpcs {
   }
 
   /**
-   * A request with every bytes field set, outside of its context.
+   * A request with every bytes field set, except for those in its context.
    *
    * @param values by the field's path, such as {@code mutations.key}
    */

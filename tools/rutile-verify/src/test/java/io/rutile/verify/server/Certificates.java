@@ -60,7 +60,10 @@ public final class Certificates {
         new AllowedNames(Set.of(allowedNames), Set.of(), AllowedNames.Match.WHOLE));
   }
 
-  /** Replaces an identity's files with a new certificate and key; null for no common name. */
+  /**
+   * Replaces an identity's files with a new certificate and key. If {@code commonName} is null, the
+   * certificate has no common name.
+   */
   void issueInto(String file, String commonName) throws Exception {
     KeyPair keys = newKeys();
     write(file + ".key", "PRIVATE KEY", keys.getPrivate().getEncoded());

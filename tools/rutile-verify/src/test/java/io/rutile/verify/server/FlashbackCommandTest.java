@@ -134,7 +134,8 @@ class FlashbackCommandTest {
   }
 
   /**
-   * Leaves what an interrupted run would: its record in PD, and the regions of these keys closed.
+   * Leaves the state that an interrupted run would: its record in PD, and the regions of the given
+   * keys in the flashback state.
    */
   private static void interrupt(
       long version, String flags, boolean prepared, String ranges, String... closed) {

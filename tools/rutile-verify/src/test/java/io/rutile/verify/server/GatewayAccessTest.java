@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * With TLS, the servers authorize the gateway's callers, regardless of the gateway's own rights.
+ * Checks that with TLS, the servers authorize the gateway's callers by their own rights, regardless
+ * of the gateway's rights.
  */
 @Tag("night")
 class GatewayAccessTest {

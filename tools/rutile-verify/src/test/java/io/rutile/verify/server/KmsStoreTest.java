@@ -161,7 +161,10 @@ class KmsStoreTest {
     }
   }
 
-  /** Returns the files of the log. The KMS is down for all flushes after the first write's. */
+  /**
+   * Returns the files of the log backup. The KMS is down for every flush after that of the first
+   * write.
+   */
   private List<LogArchive.LogFile> logAcrossAnOutage(StorageBackend storage, MasterKey master) {
     Map<String, String> items =
         Map.of("log-backup.max-flush-interval", "1s", "log-backup.min-ts-interval", "200ms");
@@ -185,7 +188,7 @@ class KmsStoreTest {
     }
   }
 
-  /** As {@code br log start --master-key} does. */
+  /** Creates a log backup task as {@code br log start --master-key} does. */
   private static void createTask(
       TaskBoard board, StorageBackend storage, long startTs, MasterKey master) {
     StreamBackupTaskInfo.Builder task =

@@ -47,7 +47,7 @@ final class MotoKms implements AutoCloseable {
     return "http://" + HOST + ":" + proxy.getAddress().getPort();
   }
 
-  /** While it is down, connections are closed without an answer. */
+  /** While the KMS is down, connections are closed without a response. */
   void setDown(boolean isDown) {
     down = isDown;
   }

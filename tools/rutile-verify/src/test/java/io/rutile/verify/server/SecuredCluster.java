@@ -88,7 +88,7 @@ final class SecuredCluster implements AutoCloseable {
     return clients.get(name);
   }
 
-  /** A member with the certificate name "pd". */
+  /** The configuration of a PD member with the certificate name "pd". */
   PdServerConfig member(String name, String clientUrl, String peerUrl, List<String> initialMembers)
       throws Exception {
     return new PdServerConfig(

@@ -38,7 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a store that must not join is rejected with the reason, without affecting the others.
+ * Tests that a store that is not allowed to join is rejected with a reason, and that the other
+ * stores are not affected.
  */
 @Tag("night")
 class StoreAccidentsTest {

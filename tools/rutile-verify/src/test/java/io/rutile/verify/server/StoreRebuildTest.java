@@ -136,7 +136,10 @@ class StoreRebuildTest {
     }
   }
 
-  /** Permissions do not stop root, but nothing can read a directory as a file. */
+  /**
+   * Replaces the manifest with a directory, because file permissions would not stop root from
+   * reading it.
+   */
   private void anUnreadableManifestIsRefused() throws IOException {
     Path manifest =
         data.resolve("db").resolve(Files.readString(data.resolve("db/CURRENT")).strip());
@@ -155,7 +158,10 @@ class StoreRebuildTest {
     client.metaDelete(AccessPolicy.KEY.getBytes(StandardCharsets.UTF_8), new byte[0]).join();
   }
 
-  /** PD refuses the new store's registration, which ends the start after the old ID is deleted. */
+  /**
+   * PD rejects the new store's registration, which makes the start fail after the old ID has been
+   * deleted.
+   */
   private void anInterruptedRebuildWaitsForAMajority() throws Exception {
     Files.writeString(data.resolve("db/CURRENT"), "nonsense\n");
     Path stamp = Files.move(data.resolve(StartStamps.NAME), directory.resolve("stamp"));

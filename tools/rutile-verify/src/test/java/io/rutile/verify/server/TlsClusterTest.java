@@ -105,7 +105,7 @@ class TlsClusterTest {
       List<Long> both = List.of(first.storeId(), second.storeId());
       // The new peer becomes a voter once it has installed the snapshot and caught up.
       await().atMost(TIMEOUT).until(() -> votersCaughtUp(pd).equals(both));
-      raw.put(LATE, LATE); // needs both voters
+      raw.put(LATE, LATE); // This write needs both voters.
       assertThat(raw.get(EARLY).orElseThrow().size()).isEqualTo(100_000);
       assertThat(raw.get(LATE)).hasValue(LATE);
       long committed = commit(session, "txn-key", "txn-value");
@@ -118,7 +118,7 @@ class TlsClusterTest {
     strangersAreRefused(files, first.address());
   }
 
-  /** The dashboard works on every member, which queries the store on the browser's behalf. */
+  /** The dashboard works on every member. The member queries the store on the browser's behalf. */
   private static void everyMemberShowsTheStore(
       List<PdServer> members, StoreNode store, TlsFiles files) throws Exception {
     try (TlsIdentity identity = TlsIdentity.load(files);

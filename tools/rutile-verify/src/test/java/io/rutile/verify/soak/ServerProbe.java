@@ -49,8 +49,8 @@ record ServerProbe(ServerProcess server, Loopback http, Samples samples) {
   }
 
   /**
-   * Runs a full GC. Keeps the class histogram and the metrics, with CPU by thread, to explain a
-   * drift.
+   * Runs a full GC. Saves the class histogram and the metrics, including CPU by thread, so that a
+   * drift can be explained later.
    */
   void inspect(Path directory) throws IOException, InterruptedException {
     String name = "%s-%05d".formatted(server.name, samples.elapsed().toSeconds());
@@ -76,8 +76,8 @@ record ServerProbe(ServerProcess server, Loopback http, Samples samples) {
   }
 
   /**
-   * Resident anonymous memory outside the heap. The JVM maps a small heap below 4 GiB, and all else
-   * above.
+   * Resident anonymous memory outside the heap. The JVM maps a small heap below 4 GiB, and
+   * everything else above.
    */
   private static double nativeBytes(long pid) throws IOException {
     String mappings = Files.readString(Path.of("/proc/" + pid + "/smaps"));

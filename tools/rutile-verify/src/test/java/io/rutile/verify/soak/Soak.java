@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs {@link SteadyLoad} for {@code rutile.soak.minutes} (120). In the last quarter, no server may
- * use over 20% more of any resource than in the second. Samples and logs stay in {@code
- * target/soak-*}.
+ * Runs {@link SteadyLoad} for {@code rutile.soak.minutes} (120 by default). In the last quarter of
+ * the run, no server may use over 20% more of any resource than in the second quarter. Samples and
+ * logs stay in {@code target/soak-*}.
  *
  * <p>The name does not end in "Test", so only {@code bin/test Soak} selects it.
  */
@@ -39,8 +39,8 @@ class Soak {
   private static final double MAX_GROWTH = 1.2;
 
   /**
-   * PD truncates its log and its region file at a few MiB each, which takes hours, so quarters
-   * differ.
+   * An absolute limit, because PD truncates its log and its region file only at a few MiB each.
+   * That takes hours, so its disk use differs between quarters.
    */
   private static final double MAX_PD_DISK_MIB = 16;
 

@@ -43,7 +43,7 @@ final class SteadyLoad implements AutoCloseable {
   private static final int QUEUE_LENGTH = 1_000;
   private static final int TABLE_BATCH = 100;
 
-  /** A prime, so that samples meet tables of every age. */
+  /** A prime number, so that the samples see tables of every age. */
   private static final int STEPS_PER_TABLE = 47;
 
   private static final int LIVE_TABLES = 2;
@@ -133,7 +133,7 @@ final class SteadyLoad implements AutoCloseable {
     db.update(txn -> {
       List<KeyValue> head = txn.scan(prefix("queue/")).limit(BATCH).toList();
       if (head.getFirst().key().equals(key("queue/", first + BATCH))) {
-        return; // An undetermined attempt has committed.
+        return; // An earlier attempt with an undetermined outcome has committed.
       }
       assertThat(head.getFirst().key()).isEqualTo(key("queue/", first));
       head.forEach(entry -> txn.delete(entry.key()));
@@ -141,7 +141,9 @@ final class SteadyLoad implements AutoCloseable {
     });
   }
 
-  /** One row is only ever locked, as a parent row is for its foreign keys. */
+  /**
+   * One of the two rows is locked but never written, like a parent row that foreign keys refer to.
+   */
   private void lock(long step) {
     try (Transaction txn = db.begin(TransactionOptions.PESSIMISTIC)) {
       Map<Bytes, Bytes> found = txn.getAll(List.of(LOCKED, COUNTER));

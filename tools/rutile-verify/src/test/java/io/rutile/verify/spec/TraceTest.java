@@ -76,7 +76,8 @@ class TraceTest {
   }
 
   /**
-   * Seed 167 retakes a lost exclusive lock as a shared one; seed 294 flushes a pushed lock again.
+   * In seed 167 a lost exclusive lock is retaken as a shared one. In seed 294 a lock whose
+   * min_commit_ts was pushed is flushed again.
    */
   @Test
   @Tag("night")
@@ -179,7 +180,9 @@ class TraceTest {
     return trace;
   }
 
-  /** Runs a few more seeds if none of these has a merge. */
+  /**
+   * Validates the cluster traces of these seeds. Runs a few more seeds if none of them has a merge.
+   */
   private static void cluster(long from, long to) {
     List<Trace> merges = new ArrayList<>();
     List<Trace> keys = new ArrayList<>();

@@ -32,7 +32,7 @@ final class Admin implements AutoCloseable {
   static final int REPLICAS = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Longer, since there is no other member to try. */
+  /** Longer than for PD, since there is no other member to try. */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(30);
 
   private final Cluster cluster;
@@ -98,7 +98,10 @@ final class Admin implements AutoCloseable {
     return pd("store/" + storeId).at("/store/state_name").asString("");
   }
 
-  /** Stops balancing but not repairs; zero resumes it. Returns whether PD answered. */
+  /**
+   * Pauses balancing but not repairs; a duration of zero resumes balancing. Returns whether PD
+   * answered.
+   */
   boolean pauseSchedulers(Duration time) {
     return pd("POST", "schedulers/all", Map.of("delay", time.toSeconds())).isPresent();
   }
@@ -112,7 +115,7 @@ final class Admin implements AutoCloseable {
     return cluster.pds.stream().filter(member -> member.name.equals(name)).findFirst();
   }
 
-  /** A store has a new ID after it was replaced. */
+  /** The store's latest ID. A store gets a new ID when it is replaced. */
   Optional<Long> idOf(Server store) {
     return idsOf(List.of(store)).stream().findFirst();
   }

@@ -33,8 +33,8 @@ final class AgedRawKeys implements Workload {
   private static final Duration LONG_TTL = Duration.ofDays(1);
 
   /**
-   * What happens to a key; adjacent keys differ. API V1 has no TTLs, so there the last two keep
-   * their values.
+   * What happens to a key. Adjacent keys have different fates. API V1 has no TTLs, so there the
+   * keys with the last two fates keep their values.
    */
   private enum Fate {
     UNTOUCHED,
@@ -52,7 +52,7 @@ final class AgedRawKeys implements Workload {
   private final List<Aged> aged = new ArrayList<>();
   private final AtomicLong checks = new AtomicLong();
 
-  // The run that is aging.
+  // The expected contents of the run that is currently being aged.
   private final Map<Bytes, Bytes> model = new HashMap<>();
   private int runNumber;
   private int generation;
@@ -176,7 +176,7 @@ final class AgedRawKeys implements Workload {
     }
   }
 
-  /** No key has itself as its value, so the swaps change nothing. */
+  /** No key has itself as its value, so the compare-and-swaps fail and change nothing. */
   private void checkSwapsAndTtls(Aged keys) {
     for (Fate fate : Fate.values()) {
       Bytes key = keys(keys.run(), fate).get(random.nextInt(KEYS / Fate.values().length));

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  * earlier timestamps. Owned by: one client thread, then the verifier.
  */
 final class AgedRows implements Workload {
-  /** What each generation does to a row; adjacent rows differ. */
+  /** What each generation does to a row. Adjacent rows have different fates. */
   private enum Fate {
     OVERWRITTEN,
     LOCKED,
@@ -61,8 +61,8 @@ final class AgedRows implements Workload {
   private final AtomicLong checks = new AtomicLong();
 
   /**
-   * The next generation may have committed. Repeating it settles that, since it writes the same
-   * values.
+   * Whether the next generation may already have committed. Repeating the generation settles that,
+   * since it writes the same values.
    */
   private boolean undetermined;
 
@@ -153,8 +153,8 @@ final class AgedRows implements Workload {
   }
 
   /**
-   * A batch rollback replaces the previous Rollback record, which leaves a tombstone. Those of a
-   * cleanup are protected, and pile up.
+   * A batch rollback replaces the previous Rollback record, which leaves a tombstone. The Rollback
+   * records of a cleanup are protected, so they pile up.
    */
   private void rollBack(KeyRun.Slice slice, long startTs) {
     List<ByteString> keys =
@@ -187,8 +187,8 @@ final class AgedRows implements Workload {
   }
 
   private List<Runnable> reads(Generation at) {
-    // A new timestamp sees the latest generation below its Rollback records, and may hit the row
-    // cache.
+    // A read at a new timestamp finds the latest generation below the Rollback records, and may hit
+    // the row cache.
     Snapshot snapshot = at.equals(history.getLast()) ? db.snapshot() : db.snapshot(at.commitTs());
     return List.of(
         () -> table.checkGets(snapshot, at.rows()),
@@ -206,7 +206,10 @@ final class AgedRows implements Workload {
     }
   }
 
-  /** Inserts all missing rows and one that exists, among writes to the others. */
+  /**
+   * Inserts all missing rows and one row that exists, while also writing to other rows. The commit
+   * must fail on the existing row.
+   */
   private void checkInsert() {
     Map<Bytes, Bytes> rows = history.getLast().rows();
     List<Bytes> lasting = keys(Fate.OVERWRITTEN, Fate.LOCKED, Fate.ROLLED_BACK);
@@ -226,7 +229,10 @@ final class AgedRows implements Workload {
     }
   }
 
-  /** CDC's incremental scan must lead from the oldest generation through all later ones. */
+  /**
+   * Replaying CDC's incremental scan from the oldest retained generation must reproduce every later
+   * generation.
+   */
   private void checkChanges() {
     Generation oldest = history.get(oldestKept());
     Map<Bytes, Bytes> replayed = new HashMap<>(oldest.rows());

@@ -52,7 +52,7 @@ enum Api {
     return ByteString.copyFrom(keyspace(raw).toRequest(key.toByteArray()));
   }
 
-  /** A client's key as it compares with region bounds. */
+  /** A client's key in the form that can be compared with region bounds. */
   byte[] regionKey(boolean raw, Bytes key) {
     return keyspace(raw).toRegion(requestKey(raw, key).toByteArray());
   }

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Writes batches of new rows and reads earlier ones back. An acknowledged batch must be complete, a
- * deleted one gone, and a transaction atomic. A key only ever has one value, so a late retry does
- * no harm. Owned by: one client thread, then the verifier.
+ * deleted batch must be gone, and a transaction must be atomic. A key only ever has one value, so a
+ * late retry does no harm. Owned by: one client thread, then the verifier.
  */
 final class Batches implements Workload {
   enum Method {
@@ -45,7 +45,7 @@ final class Batches implements Workload {
       return prefix(batch).concat(Bytes.of(Integer.toString(10_000 + row)));
     }
 
-    /** Random, so that it appears unchanged in a compressed file. */
+    /** The value is random, so that it appears unchanged in a compressed file. */
     Bytes value(int batch, int row) {
       byte[] value = new byte[valueBytes];
       new SplittableRandom(((long) name.hashCode() << 32) + (long) batch * rows + row)

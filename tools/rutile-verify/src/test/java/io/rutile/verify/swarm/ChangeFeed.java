@@ -40,7 +40,10 @@ final class ChangeFeed implements Workload {
     Testbed.attempt(() -> bed.holdGc("feed", Math.max(1, follower.resolved() - 1)));
   }
 
-  /** An abandoned lock holds the resolved ts until a reader resolves it, so TiCDC does that too. */
+  /**
+   * An abandoned lock holds back the resolved ts until a reader resolves it, so this resolves locks
+   * as TiCDC does.
+   */
   void resolveLocksIfStalled() {
     long resolved = follower.resolved();
     if (resolved != lastResolved) {

@@ -28,7 +28,9 @@ final class Cluster implements AutoCloseable {
   /** The initial members, and then any that joins later. */
   final List<Server> pds = new CopyOnWriteArrayList<>();
 
-  /** By their numbers in the plan, including those that join later or have left. */
+  /**
+   * The stores, indexed by their numbers in the plan, including those that join later or have left.
+   */
   final List<Server> stores = new CopyOnWriteArrayList<>();
 
   private final Path directory;
@@ -100,7 +102,10 @@ final class Cluster implements AutoCloseable {
     return server.storeCommand(directory.resolve("tikv.toml"), pdEndpoints());
   }
 
-  /** Only partitions need this, and it costs tens of milliseconds for each connection. */
+  /**
+   * Only network partitions need a connection's owner, and looking it up costs tens of milliseconds
+   * for each connection.
+   */
   private String ownerOf(int port) {
     return plan.has(Plan.Kind.PARTITION) ? ServerProcess.ownerOf(port, all()) : "";
   }

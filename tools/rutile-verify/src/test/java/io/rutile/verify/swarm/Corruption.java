@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Corrupts any file of one server, or one block each on several stores, in different regions. A
- * server must repair itself, or say why it exits and recover by the documented remedy.
+ * server must either repair itself, or log why it exits and then recover through the documented
+ * procedure.
  */
 final class Corruption implements Fault {
   /** The time that the automatic repair gets before the operator steps in. */
@@ -51,7 +52,7 @@ final class Corruption implements Fault {
     bed.supervisor()
         .allow(Duration.ofSeconds(3), () -> stores.stream().noneMatch(bed.admin()::isIntact));
     if (random.nextBoolean()) {
-      // Lets the repair get well ahead before the next step.
+      // Lets the repair make substantial progress before the next step.
       bed.supervisor()
           .allow(Duration.ofSeconds(20), () -> victims.stream().allMatch(this::hasSettled));
     }
@@ -62,7 +63,9 @@ final class Corruption implements Fault {
         || (bed.admin().isReady(server) && (server.isPd || bed.admin().isIntact(server)));
   }
 
-  /** The middle of a range's cold rows is several blocks away from any other range. */
+  /**
+   * Corrupts the middle of a range's cold rows, which is several blocks away from any other range.
+   */
   private Optional<FileDamage.Hit> damageBlock(
       Server store, int firstRange, Set<Integer> damagedRanges) throws IOException {
     Batches.Shape cold = Workloads.coldRows(bed.plan());
@@ -91,8 +94,8 @@ final class Corruption implements Fault {
     AtomicInteger exits = new AtomicInteger();
     server.exitPolicy =
         log -> {
-          // As a service manager would: a store that meets corruption while running rebuilds at its
-          // next start.
+          // Restart once, as a service manager would. A store that detects corruption while running
+          // rebuilds at its next start.
           if (exits.getAndIncrement() == 0) {
             server.start();
           }

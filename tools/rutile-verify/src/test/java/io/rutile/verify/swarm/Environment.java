@@ -37,7 +37,7 @@ record Environment(
         .map(Path::of);
   }
 
-  /** The nearest fault that can be injected here. */
+  /** The most similar fault that can be injected on this machine. */
   Plan.Kind substitute(Plan.Kind kind) {
     if (!kind.needsLoopDisk() || whyNoLoopDisks.isEmpty()) {
       return kind;

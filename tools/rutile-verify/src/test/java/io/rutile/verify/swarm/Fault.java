@@ -4,7 +4,7 @@ import java.io.IOException;
 
 /**
  * One fault of a round. Other faults are active during {@link #inject} and {@link #heal}, so these
- * must not depend on a working cluster.
+ * methods must not depend on a working cluster.
  */
 interface Fault {
   /** Runs before the round, on a healthy cluster. */
@@ -18,8 +18,8 @@ interface Fault {
   default void heal() throws IOException {}
 
   /**
-   * Polled once all faults are healed, until it returns true. Does what is left for an operator to
-   * do.
+   * Polled once all faults are healed, until it returns true. Performs any remaining steps that an
+   * operator would take.
    */
   default boolean finish() throws IOException {
     return true;

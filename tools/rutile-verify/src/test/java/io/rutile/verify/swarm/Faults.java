@@ -83,7 +83,7 @@ final class Faults {
     }
   }
 
-  /** The disk hangs again and again, mostly for less than the stall timeout. */
+  /** The disk hangs repeatedly, mostly for less than the stall timeout. */
   private Fault slowDisk() {
     return new Fault() {
       @Override
@@ -134,8 +134,8 @@ final class Faults {
   }
 
   /**
-   * Two pods get each other's IP address. When DNS catches up, connections to the wrong one stay
-   * open.
+   * Two pods get each other's IP address. When DNS catches up, the connections to the wrong pod
+   * stay open.
    */
   private void swapAddresses() {
     victim.resolveTo(victims.getLast());
@@ -177,7 +177,8 @@ final class Faults {
   }
 
   /**
-   * Moves a dead store's replicas away, as PD does after half an hour. It returns with all of them.
+   * Moves a dead store's replicas away, as PD does after half an hour. The store later restarts
+   * with all of those replicas still on its disk.
    */
   private void replaceWhileDown() throws IOException {
     long id = bed.admin().idOf(victim).orElseThrow();

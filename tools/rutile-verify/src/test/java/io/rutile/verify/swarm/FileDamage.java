@@ -46,7 +46,7 @@ final class FileDamage {
       this.paths = paths;
     }
 
-    /** Only these are read while a server runs. */
+    /** Whether the file holds rows. Only those files are read while a server runs. */
     boolean holdsRows() {
       return this == SST || this == BLOB;
     }
@@ -137,8 +137,8 @@ final class FileDamage {
   }
 
   /**
-   * Picks an offset before the zeros of preallocation, often near the end, where a torn write would
-   * be.
+   * Picks an offset before the preallocated zeros. It is often near the end of the data, where a
+   * torn write would be.
    */
   private static int usedOffset(byte[] contents, SplittableRandom random) {
     int used = contents.length;

@@ -41,8 +41,8 @@ final class Health {
   }
 
   /**
-   * Every range must take a write, unless the impaired servers may cost its region or PD the
-   * majority.
+   * Every range must accept a write, unless the impaired servers may leave its region or PD without
+   * a majority.
    */
   void awaitService(Set<Server> impaired) throws IOException {
     List<Server> pds = bed.cluster().memberPds();
@@ -131,8 +131,8 @@ final class Health {
 
   /**
    * Waits until all servers serve, no corruption is known, and every region has been seen with
-   * exactly its replicas. They need not be seen at one instant: under load, PD may always be moving
-   * some region.
+   * exactly the configured number of replicas. The regions need not all be in that state at the
+   * same instant, because under load PD may always be moving some region.
    */
   void awaitRecovery(Supervisor.Condition faultsFinished) throws IOException {
     Set<Long> seenWhole = new HashSet<>();
@@ -233,7 +233,10 @@ final class Health {
     return Admin.json(admin.status(store, "GET", "/scrub"));
   }
 
-  /** A repair would otherwise hide that a server has corrupted its own data. */
+  /**
+   * Checks the logs for signs of corruption that was not injected. A repair would otherwise hide
+   * that a server has corrupted its own data.
+   */
   void checkLogs(Set<Server> corrupted) throws IOException {
     for (Server server : bed.cluster().all()) {
       Pattern alarm =

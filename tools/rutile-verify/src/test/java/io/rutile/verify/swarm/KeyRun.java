@@ -96,7 +96,10 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
     }
   }
 
-  /** Moves the keys to the last level on every store, through the filters of GC and TTLs. */
+  /**
+   * Compacts the keys into the last level on every store, which runs the GC and TTL compaction
+   * filters.
+   */
   void compact() {
     byte[] start = bed.api().regionKey(raw, range().start());
     byte[] end = bed.api().regionKey(raw, range().end());
@@ -150,7 +153,7 @@ record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
           .withDeadlineAfter(20, TimeUnit.SECONDS)
           .backup(request)
           .forEachRemaining(responses::add);
-      // A store answers only for the regions that it leads by now.
+      // A store responds only for the regions that it still leads.
       requireServed(responses.size() == 1, responses);
       BackupResponse response = responses.getFirst();
       requireServed(

@@ -83,7 +83,10 @@ final class Ledger {
     return prefix(bucket).concat(Bytes.of(serial.incrementAndGet() + "."));
   }
 
-  /** Gives every bucket a permanent row, and returns another one each for {@link #delete}. */
+  /**
+   * Writes a permanent row to every bucket. Also writes a second row to each, and returns those for
+   * {@link #delete}.
+   */
   Queue<Bytes> fill() {
     Queue<Bytes> deletable = new ConcurrentLinkedQueue<>();
     IntStream.range(0, BUCKETS)

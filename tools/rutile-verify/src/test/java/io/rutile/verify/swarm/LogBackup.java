@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 
 /**
- * Takes a backup before the faults and logs all changes during them. A restore of both must equal
- * the cluster.
+ * Takes a backup before the faults and logs all changes during them. Restoring the backup and the
+ * log must reproduce the cluster's contents.
  */
 final class LogBackup implements Workload {
   private static final Pattern TIMESTAMP = Pattern.compile("\\((\\d{17,})\\)");
@@ -37,7 +37,7 @@ final class LogBackup implements Workload {
     rutile("backup", full);
   }
 
-  /** The checkpoint. */
+  /** The log backup's checkpoint. */
   @Override
   public long progress() {
     Matcher checkpoint = TIMESTAMP.matcher(rutile("log-backup", "status"));

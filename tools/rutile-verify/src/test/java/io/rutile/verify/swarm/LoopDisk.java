@@ -77,13 +77,14 @@ final class LoopDisk implements AutoCloseable {
   }
 
   /**
-   * Drops all that was not synced. The server must be dead; its writes are still in the page cache.
+   * Drops all data that was not synced. The server must already be dead; its writes are still in
+   * the page cache.
    */
   synchronized void cutPower() throws IOException {
     shutDown(ownFileSystem());
     unmount();
-    // Another mount namespace may keep the dead file system alive, and the same file would get it
-    // back.
+    // Another mount namespace may keep the dead file system alive, and mounting the same image file
+    // would attach to it again.
     Path copy = Path.of(image + ".new");
     run("cp", "--sparse=always", image, copy);
     Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
@@ -126,7 +127,7 @@ final class LoopDisk implements AutoCloseable {
     }
   }
 
-  /** Writes to a frozen disk block, and not even SIGKILL ends the writer. */
+  /** Writes to a frozen disk hang, and not even SIGKILL ends the writer. */
   synchronized void setFrozen(boolean freeze) throws IOException {
     if (frozen != freeze && !released) {
       run("fsfreeze", freeze ? "-f" : "-u", ownFileSystem());

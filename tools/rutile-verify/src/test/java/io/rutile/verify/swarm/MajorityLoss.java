@@ -86,7 +86,7 @@ final class MajorityLoss {
   }
 
   private void prepare() throws IOException {
-    // So that there is something to merge.
+    // Split first, so that there are regions to merge.
     List<ByteString> firstSplits = ledger.splitKeys().subList(Testbed.RANGES, 2 * Testbed.RANGES);
     supervisor.await("the ledger's regions are split", () -> RegionChurn.split(bed, firstSplits));
     Queue<Bytes> deletable = new ConcurrentLinkedQueue<>();
@@ -115,7 +115,8 @@ final class MajorityLoss {
   }
 
   private void lose() throws IOException {
-    // Its changes stay in flight, but it must not cancel the last one.
+    // The churn's changes stay in flight, but it must stop so that it cannot cancel the last
+    // change, which is requested below.
     supervisor.complete("the churn ends", churn::end);
     RegionChurn last = new RegionChurn(bed, ledger.splitKeys(), random.split());
     // With a store down, PD may refuse every merge or move.
@@ -168,7 +169,7 @@ final class MajorityLoss {
     run(ids, "Unsafe recovery finished");
   }
 
-  /** Runs the command once, or as the manual says, again after PD's leader has changed. */
+  /** Runs the command once. As the manual says, it is run again if PD's leader has changed. */
   private void run(String arguments, String success) throws IOException {
     begin(arguments);
     supervisor.await(
@@ -204,7 +205,7 @@ final class MajorityLoss {
         });
   }
 
-  /** Empty stores take the addresses of lost ones. */
+  /** Starts empty stores at the addresses of lost ones. */
   private void refill() throws IOException {
     for (Server store : lost.subList(0, Math.max(0, Admin.REPLICAS - survivors.size()))) {
       Files.move(store.data(), store.home.resolve("lost"));

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 /**
  * Adds, removes or replaces a PD member, following the manual. The departing member may already be
  * dead. Alternatively, another member is down throughout, and returns just as an initial member
- * dies, so that the majority needs both it and a new member that it has never seen.
+ * dies. The majority then needs both the returning member and a new member that it has never seen.
  *
- * <p>No other fault of the round hits PD, so it keeps a majority and every step must succeed.
+ * <p>No other fault of the round hits PD, so PD keeps a majority and every step must succeed.
  */
 final class PdMembership implements Fault {
   private final Testbed bed;
@@ -61,7 +61,8 @@ final class PdMembership implements Fault {
             "PD agrees to remove " + member,
             () -> {
               Command delete = bed.admin().pdCtl("member delete name " + member.name);
-              // The response to an earlier attempt may have been lost with its leader.
+              // The response to an earlier attempt may have been lost together with the PD leader
+              // that handled it.
               return delete.succeeded()
                   || delete.output().contains("not found, pd: " + member.name);
             });

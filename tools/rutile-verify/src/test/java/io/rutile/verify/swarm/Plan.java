@@ -85,10 +85,12 @@ record Plan(
   }
 
   /**
-   * @param stores the stores that it hits
-   * @param pds the PD members that it hits, counted from the leader at the start of the round; one
-   *     that joins has the next number
-   * @param choices seeds its details
+   * A fault and its targets.
+   *
+   * @param stores the stores that the fault hits
+   * @param pds the PD members that the fault hits, counted from the leader at the start of the
+   *     round; a member that joins has the next number
+   * @param choices the seed for the fault's details
    */
   record Event(Kind kind, List<Integer> stores, List<Integer> pds, long choices) {
     @Override

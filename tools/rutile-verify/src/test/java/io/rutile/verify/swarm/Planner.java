@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * Draws a {@link Plan} that stays within {@code docs/fault-model.md}. Any number of servers may be
  * unavailable at once, but no region loses data on two replicas: only the last round corrupts
- * files, and only with one fault. After that, some plans lose a majority for good.
+ * files, and only with one fault. After that, some plans lose a majority permanently.
  */
 final class Planner {
 
@@ -77,7 +77,7 @@ final class Planner {
     RegionChurn.Change during =
         pick(List.of(RegionChurn.Change.SPLIT, RegionChurn.Change.MERGE, RegionChurn.Change.MOVE));
     if (members.size() == MIN_STORES && during != RegionChurn.Change.SPLIT) {
-      // A move needs a spare store, and a merge all its peers.
+      // A move needs a spare store, and a merge needs all of its peers to be up.
       during = lagging.isPresent() ? RegionChurn.Change.SPLIT : RegionChurn.Change.MERGE;
     }
     return new Plan.Loss(lost, lagging, during, chance(50), random.nextLong());
@@ -99,7 +99,7 @@ final class Planner {
     if (api == Api.V1TTL) {
       loads.removeIf(load -> !load.isRaw());
     } else if (raw && api == Api.V1) {
-      // In API V1, these are for clusters without raw data.
+      // In API V1, CDC and log backup are for clusters without raw data.
       loads.removeAll(List.of(Plan.Load.CDC, Plan.Load.LOG_BACKUP));
     }
     // A restore refuses to cross an ingest, and the list checker reads old versions.
@@ -159,7 +159,7 @@ final class Planner {
     return events;
   }
 
-  /** Empty if the round has no server left for it. */
+  /** Draws the targets of a fault. Empty if the round has no server left for it. */
   private Optional<Plan.Event> fault(Plan.Kind kind) {
     return switch (kind) {
       case KILL, POWER_CUT, PAUSE ->

@@ -57,8 +57,8 @@ final class RegionChurn {
   }
 
   /**
-   * The request keys between the {@linkplain Testbed#RANGES ranges}. API V2 has raw and
-   * transactional ones.
+   * The request keys at the borders between the {@linkplain Testbed#RANGES ranges}. API V2 has
+   * separate borders for raw and transactional keys.
    */
   static List<ByteString> borders(Plan plan) {
     return plan.loads().stream()
@@ -74,8 +74,8 @@ final class RegionChurn {
   }
 
   /**
-   * Returns whether the change has begun, in a region that holds a split key. Does not wait for its
-   * end.
+   * Requests a change to a region that holds a split key, and returns whether the change has begun.
+   * Does not wait for it to finish.
    */
   boolean request(Change change) {
     ByteString key = pick(splitKeys);

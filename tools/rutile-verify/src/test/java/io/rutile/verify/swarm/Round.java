@@ -23,7 +23,7 @@ final class Round {
   /** After this long, no leader can mistake a dead store for a live one. */
   private static final Duration CERTAINLY_DEAD = Duration.ofSeconds(3);
 
-  /** These impair their servers until the round is over. */
+  /** These faults impair their servers until the round is over. */
   private static final Set<Plan.Kind> LASTING =
       EnumSet.of(Plan.Kind.BAD_BLOCK, Plan.Kind.CORRUPT_FILE, Plan.Kind.MISSING_MOUNT);
 

@@ -14,7 +14,7 @@ final class Server extends ServerProcess {
   interface ExitPolicy {
     ExitPolicy NEVER = _ -> false;
 
-    /** Returns whether the exit had a cause, and may restart the server. */
+    /** Returns whether the exit had a legitimate cause. It may restart the server. */
     boolean excuses(String log) throws IOException;
   }
 

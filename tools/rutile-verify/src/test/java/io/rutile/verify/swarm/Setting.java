@@ -56,7 +56,7 @@ enum Setting {
       rocksdb.titan.enabled = true
       rocksdb.defaultcf.titan.min-blob-size = "1KB"
       """),
-  /** On in production, but the short Raft ticks would turn it off. */
+  /** Store liveness is on in production, but the short Raft ticks here would turn it off. */
   STORE_LIVENESS(70, "raftstore.store-liveness-timeout = \"1s\""),
   NO_DIRECT_FRAMES("server.enable-direct-frames = false"),
   NO_INLINE_EXECUTION("server.enable-inline-execution = false"),
@@ -78,7 +78,7 @@ enum Setting {
   /** Serial GC and C1 in place of the launcher's options, which leaves more CPU for the load. */
   CHEAP_JVM(35, "");
 
-  /** Short timers, so that a minute sees what takes an hour in production. */
+  /** Short timers, so that what takes an hour in production happens within a minute. */
   private static final String ALWAYS =
       """
       storage.reserve-space = "0MB"
@@ -98,7 +98,7 @@ enum Setting {
       log-backup.min-ts-interval = "500ms"
       """;
 
-  /** The share of seeds that draw it. */
+  /** The percentage of seeds that draw this setting. */
   final int percent;
 
   private final String toml;

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A client that asks one store for tens of megabytes and reads none of them. Other clients must not
- * notice.
+ * A client that asks one store for tens of megabytes and never reads the responses. Other clients
+ * must not be affected.
  */
 final class StalledClient implements Fault {
   private static final int SCANS_PER_RANGE = 200;

@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
  * test thread.
  */
 final class Supervisor {
-  /** Recovery takes seconds. The rest is for slow machines. */
+  /** Recovery takes only seconds. The rest of the timeout allows for slow machines. */
   static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   static final Duration POLL = Duration.ofMillis(200);

@@ -108,7 +108,7 @@ final class Workloads implements AutoCloseable {
       case LOG_BACKUP -> running.put(load, new LogBackup(bed));
       case REGION_CHURN -> occasionally("churn", RegionChurn.ofWorkloads(bed)::step);
       case GC -> {
-        // PD runs it, once the other workloads have set their safe points.
+        // PD runs GC, once the other workloads have set their safe points.
       }
     }
   }

@@ -35,8 +35,8 @@ class TxnMutantTest {
   /**
    * Runs the scripts and the simulator against every mutant.
    *
-   * @param seeds the simulator's seeds for a mutant that the scripts have detected
-   * @param seedsAlone its seeds for one that they have not
+   * @param seeds the number of simulator seeds for a mutant that the scripts have detected
+   * @param seedsAlone the number of simulator seeds for a mutant that the scripts have missed
    */
   private static void hunt(String name, int seeds, int seedsAlone)
       throws ReflectiveOperationException {
