@@ -34,7 +34,7 @@ class DependencyCheckerTest {
   }
 
   @Test
-  void aStaleReadIsACycleOnlyOnceAReaderHasSeenTheOtherOrder() {
+  void staleReadFormsACycleOnlyIfAReaderSeesTheOppositeOrder() {
     Node stale = update(2, "x", 6, "y");
     Node writer = new Node(4, List.of(), Set.of("x"));
     Node reader = new Node(5, List.of(new Read("x", 5, true), new Read("y", 5, true)), Set.of());

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class TimestampReplayCheckerTest {
   @Test
-  void aSerialHistoryIsFine() {
+  void acceptsASerialHistory() {
     assertThat(
             rules(
                 txn(1, 2, Map.of(), Map.of("k", "a"), 0, 1),
@@ -43,7 +43,7 @@ class TimestampReplayCheckerTest {
   }
 
   @Test
-  void aReadFromTheFutureOrThePastIsFound() {
+  void detectsReadsNewerOrOlderThanTheSnapshot() {
     Transaction writer = txn(1, 5, Map.of(), Map.of("k", "a"), 0, 1);
     assertThat(rules(writer, txn(4, 0, Map.of("k", "a"), Map.of(), 0, 1)))
         .containsExactly("read of the snapshot");
@@ -60,7 +60,7 @@ class TimestampReplayCheckerTest {
   }
 
   @Test
-  void twoWritersOfOneVersionAreFound() {
+  void detectsTwoWritersWithTheSameCommitTs() {
     assertThat(
             rules(
                 txn(1, 5, Map.of(), Map.of("k", "a"), 0, 9),

@@ -142,7 +142,7 @@ class BulkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anExportKeepsAPrivateFilePrivate(boolean resumable) throws IOException {
+  void exportPreservesFilePermissions(boolean resumable) throws IOException {
     var ownerOnly = PosixFilePermissions.fromString("rw-------");
     Path file = Files.setPosixFilePermissions(Files.createFile(files.resolve("out")), ownerOnly);
     Bulk bulk = resumable ? Bulk.of(db).withCheckpoint(files.resolve("checkpoint")) : Bulk.of(db);
@@ -154,7 +154,7 @@ class BulkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anExportComesBackByteForByteAndIsDeleted(boolean raw) throws IOException {
+  void exportedDataRoundTripsAndCanBeDeleted(boolean raw) throws IOException {
     SplittableRandom random = ScanChecks.random();
     NavigableMap<Bytes, Bytes> rows = ScanChecks.entries(Bytes.of(prefix), random, 100);
     Stream.of("", "\"\\\n\r\t", "Zoë 😀 \ufffd", "\ufeff", "\u202e\u007f", "\u2028")
@@ -204,7 +204,7 @@ class BulkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theEmptyKeyComesBackToo(boolean raw) throws IOException {
+  void emptyKeyRoundTrips(boolean raw) throws IOException {
     range = Range.of(Bytes.EMPTY, Bytes.fromHex("00"));
     if (raw) {
       db.raw().put(Bytes.EMPTY, Bytes.of("v"));
@@ -220,7 +220,7 @@ class BulkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theCallerMayOccupyTheClientsExecutor(boolean raw) throws Exception {
+  void bulkCallsWorkOnTheClientsOnlyExecutorThread(boolean raw) throws Exception {
     ExecutorService only = Executors.newSingleThreadExecutor();
     try (Rutile own =
         cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("DEFAULT").withExecutor(only))) {
@@ -239,7 +239,7 @@ class BulkTest {
   }
 
   @Test
-  void aHoldIsRenewed() {
+  void gcHoldIsRenewed() {
     long timestamp = db.timestamp();
     String id = "rutile-export-renewed";
     GcHold hold =
@@ -379,7 +379,7 @@ class BulkTest {
   }
 
   @Test
-  void anotherFileIsNeverTakenForACheckpoint() throws IOException {
+  void rejectsAFileThatIsNotACheckpoint() throws IOException {
     Path data = Files.writeString(files.resolve("data"), line(1, "a"));
 
     assertThatIllegalArgumentException()
@@ -425,7 +425,8 @@ class BulkTest {
         "{\"key\":\"a\",\"value\":\"\",\"ttl\":\"1\"} | unknown field \"ttl\"",
         "{\"key\":\"Zoë\",\"value\":\"\"} | not valid UTF-8"
       })
-  void aBadLineIsNamedAndThoseBeforeItAreWritten(String bad, String reason) throws IOException {
+  void importReportsAnInvalidLineAndWritesEarlierLines(String bad, String reason)
+      throws IOException {
     String text = line(1, "a") + "\r\n" + bad + "\n" + line(2, "b");
 
     assertThatThrownBy(
@@ -440,7 +441,7 @@ class BulkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLineThatTheStoreRefusesIsNamedToo(boolean raw) throws IOException {
+  void importReportsALineRejectedByTheStore(boolean raw) throws IOException {
     Bulk bulk = raw ? Bulk.ofRaw(db) : Bulk.of(db);
     String good = line(1, "a") + line(2, "b");
 

@@ -105,7 +105,7 @@ class ExpiringTest {
   }
 
   @Test
-  void theSnapshotsTimestampDecides() {
+  void expiryIsEvaluatedAtTheSnapshotTimestamp() {
     try (Transaction early = beginBeforeExpiry(TransactionOptions.OPTIMISTIC)) {
       long deadline = expiring.expiresAt(early, key).orElseThrow().toEpochMilli();
       long firstExpired = TimeStamp.compose(deadline, 0);
@@ -149,7 +149,7 @@ class ExpiringTest {
   }
 
   @Test
-  void aRenewalNeverShortensAndAPutDoes() {
+  void putCanShortenTheTtlButRenewCannot() {
     db.update(txn -> expiring.put(txn, key, VALUE, HOUR));
     var deadline = expiring.expiresAt(db.snapshot(), key);
 

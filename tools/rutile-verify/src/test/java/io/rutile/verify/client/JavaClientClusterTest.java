@@ -42,13 +42,13 @@ class JavaClientClusterTest {
   /** A short run. */
   @Test
   @Tag("night")
-  void aStoreIsKilled() throws Exception {
+  void writesSurviveAKilledStore() throws Exception {
     run(1);
   }
 
   @Test
   @Tag("night")
-  void eachStoreIsKilledInTurn() throws Exception {
+  void writesSurviveKillingEachStoreInTurn() throws Exception {
     run(3);
   }
 

@@ -49,7 +49,7 @@ class KeyspacesTest {
   }
 
   @Test
-  void aKeyspaceSeesOnlyItsOwnKeysOfOneKind() {
+  void keyspacesAndRawAndTxnKeysAreIsolated() {
     SplittableRandom random = ScanChecks.random();
     db.raw().put(Bytes.of("outside"), VALUE);
     db.update(txn -> txn.put(Bytes.of("outside"), VALUE));
@@ -86,7 +86,7 @@ class KeyspacesTest {
   }
 
   @Test
-  void aSwapReportsWhatItFound() {
+  void compareAndSwapReturnsThePreviousValue() {
     RawKv raw = db.raw().atomic();
     Bytes key = Bytes.of("owner");
     raw.put(key, Bytes.EMPTY);
@@ -99,7 +99,7 @@ class KeyspacesTest {
   }
 
   @Test
-  void aMissingKeyspaceIsNamed() {
+  void errorsMentionTheMissingKeyspace() {
     assertThatThrownBy(() -> cluster.connect(OneNode.LONG_TIMEOUT_OPTIONS.withKeyspace("shpo")))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("\"shpo\"");

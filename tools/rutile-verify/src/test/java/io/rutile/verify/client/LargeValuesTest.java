@@ -79,7 +79,7 @@ class LargeValuesTest {
   }
 
   @Test
-  void aSerializableTransactionValidatesThem() {
+  void serializableTransactionValidatesLargeReads() {
     Bytes first = rows.firstKey();
     int read =
         db.run(
@@ -95,7 +95,7 @@ class LargeValuesTest {
   /** With 200 large values, the client rejects the response after the store has locked the keys. */
   @ParameterizedTest
   @ValueSource(ints = {200, LARGE_ROWS})
-  void aPessimisticTransactionLocksThem(int count) {
+  void pessimisticTransactionLocksLargeValues(int count) {
     Map<Bytes, Bytes> large =
         rows.subMap(Bytes.ofLong(SMALL_ROWS), Bytes.ofLong(SMALL_ROWS + count));
     try (Transaction txn = db.begin(TransactionOptions.PESSIMISTIC)) {

@@ -204,7 +204,8 @@ class OutcomeTest {
 
   @ParameterizedTest(name = "{0}, {1}, delivered {2}")
   @MethodSource("cases")
-  void anotherClientGetsAFinalAnswer(TransactionOptions options, Shape shape, boolean delivered) {
+  void anotherClientCanDetermineTheOutcome(
+      TransactionOptions options, Shape shape, boolean delivered) {
     String token = leaveInDoubt(options, shape, delivered);
 
     OptionalLong outcome = remote.outcome(token);
@@ -270,7 +271,7 @@ class OutcomeTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void belowTheSafePointOnlyACommitRecordCounts(boolean delivered) {
+  void outcomeBelowTheSafePointRequiresACommitRecord(boolean delivered) {
     String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, delivered);
     cluster.pdClient().updateGcSafePoint(CommitFaults.startTs(FAULTS.struck()) + 1).join();
 
@@ -284,7 +285,7 @@ class OutcomeTest {
   /** A store polls the safe point only every ten seconds. */
   @Test
   @Tag("night")
-  void aCollectedRecordIsNeverTakenForARollback() {
+  void garbageCollectedCommitIsNotReportedAsRolledBack() {
     String overwritten = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
     String onlyLocked = leaveInDoubt(PESSIMISTIC, Shape.PRIMARY_ONLY_LOCKED, true);
     assertThat(db.outcome(onlyLocked)).isPresent();
@@ -333,7 +334,7 @@ class OutcomeTest {
   }
 
   @Test
-  void aTokenIsRefusedElsewhereOrAltered() {
+  void rejectsAlteredTokensAndTokensOfOtherKeyspaces() {
     String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
     try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
@@ -356,7 +357,7 @@ class OutcomeTest {
   }
 
   @Test
-  void aLostCommitIsUnavailableOnceTheRetryTimeoutIsOver() {
+  void lostCommitFailsAsUnavailableAfterTheRetryTimeout() {
     FAULTS.strike(deciding(Shape.ONE_REGION), false);
     TransactionOptions once = OPTIMISTIC.withRetryTimeout(Duration.ofNanos(1));
 
@@ -368,7 +369,7 @@ class OutcomeTest {
   }
 
   @Test
-  void runLeavesTheDoubtOfAnotherTransactionToItsCaller() {
+  void runRethrowsAnotherTransactionsUndeterminedOutcome() {
     FAULTS.strike(deciding(Shape.ONE_REGION), true);
     Consumer<Transaction> nested =
         outer -> {
@@ -436,7 +437,7 @@ class OutcomeTest {
   }
 
   @Test
-  void aBlockInDoubtIsSkipped() {
+  void sequenceSkipsABlockWhoseCommitIsUndetermined() {
     Sequence ids = db.sequence(left, 10);
     FAULTS.strike(deciding(Shape.ONE_REGION), true);
     FAULTS.denySettling(true);

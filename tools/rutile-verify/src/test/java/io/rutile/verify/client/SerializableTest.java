@@ -73,7 +73,7 @@ class SerializableTest {
   }
 
   @Test
-  void aScanConflictsAsFarAsTheApplicationHasSeenIt() {
+  void scanConflictsOnlyOnTheRangeThatWasConsumed() {
     assertThat(conflicts(txn -> scan(txn).keysOnly().toList())).isEqualTo("12345");
     assertThat(conflicts(txn -> scan(txn).limit(2).toListAsync().join())).isEqualTo("1234");
     assertThat(conflicts(txn -> scan(txn).reverse().limit(1).forEachAsync(_ -> {}).join()))
@@ -130,7 +130,7 @@ class SerializableTest {
   }
 
   @Test
-  void aOnePhaseCommitThatBeganEarlierLandsAboveTheValidator() {
+  void olderOnePhaseCommitGetsACommitTsAboveTheValidatedTransaction() {
     long writerTs = db.timestamp();
     long commitTs;
     try (Transaction txn = db.begin(SERIALIZABLE)) {
@@ -199,7 +199,7 @@ class SerializableTest {
   }
 
   @Test
-  void onlyAWriterIsBoundByTheReadSetLimit() {
+  void readSetLimitAppliesOnlyToWritingTransactions() {
     TransactionOptions small = SERIALIZABLE.withReadSetLimit(200);
     List<Bytes> keys = IntStream.range(0, 9).mapToObj(this::key).toList();
 

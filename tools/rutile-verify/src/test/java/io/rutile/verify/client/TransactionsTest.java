@@ -308,7 +308,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aCommitThatHoldsLocksGivesWayToAPessimisticLock() {
+  void commitThatHoldsLocksAbortsOnAPessimisticLock() {
     try (Transaction holder = db.begin(LASTING);
         Transaction writer = db.begin()) {
       holder.get(right);
@@ -354,7 +354,7 @@ class TransactionsTest {
     "true, true, false, true",
     "true, true, true, true"
   })
-  void theLocksOfACrashedCommitAreResolvedAsAWhole(
+  void locksOfACrashedCommitAreResolvedAtomically(
       boolean async, boolean complete, boolean primaryCommitted, boolean visible) {
     long startTs = db.timestamp();
     long minCommitTs = prewrite(left, startTs, async);
@@ -428,7 +428,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aLoopDoesNotMeetTheKeysThatItAdds() {
+  void scanDoesNotReturnKeysAddedDuringIteration() {
     db.update(
         txn -> IntStream.range(0, 100).forEach(i -> txn.put(left.concat(Bytes.ofLong(i)), ONE)));
     db.update(txn -> txn.scan(Range.prefix(left)).forEach(e -> txn.put(e.key().concat(ONE), ONE)));
@@ -453,7 +453,7 @@ class TransactionsTest {
   }
 
   @Test
-  void theKeySizeLimitIsAsTheErrorStatesIt() {
+  void keySizeLimitMatchesTheErrorMessage() {
     Bytes longest = right.concat(Bytes.of(new byte[7279 - right.size()]));
     db.update(txn -> txn.put(longest, ONE));
 
@@ -550,7 +550,7 @@ class TransactionsTest {
 
   /** The lock is lost, another transaction commits, and a late request takes the lock again. */
   @Test
-  void aLockThatALateRequestHasRetakenProtectsNothing() {
+  void lockReacquiredByALateRequestDoesNotHideAConflict() {
     try (Transaction txn = db.begin(LASTING)) {
       increment(txn, left);
       long forUpdateTs = cluster.locks(left).getFirst().getLockForUpdateTs();
@@ -627,7 +627,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aNewCounterExistsForItsOwnTransaction() {
+  void newCounterIsVisibleInItsOwnTransaction() {
     try (Transaction txn = db.begin()) {
       txn.add(left, 2);
       assertThat(txn.getAll(List.of(left))).isEqualTo(Map.of(left, TWO));
@@ -710,7 +710,7 @@ class TransactionsTest {
   }
 
   @Test
-  void theEmptyKeyIsAKeyLikeAnyOther() {
+  void emptyKeyIsSupported() {
     db.update(LASTING, txn -> List.of(Bytes.EMPTY, right).forEach(key -> increment(txn, key)));
 
     assertThat(db.snapshot().scan(Range.all()).limit(1))

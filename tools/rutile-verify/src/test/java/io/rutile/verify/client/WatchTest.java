@@ -213,8 +213,7 @@ class WatchTest {
   }
 
   @Test
-  void aRangeDeletionEndsTheWatchesOnItsKeysAndThoseResumedFromBeforeIt()
-      throws InterruptedException {
+  void rangeDeletionFailsOverlappingAndResumedWatches() throws InterruptedException {
     put("1", "gone/a/1");
     try (Watch covering = db.watch(Bytes.of("gone/"));
         Watch beside = db.watch(Bytes.of("gone/b"));
@@ -332,7 +331,7 @@ class WatchTest {
   }
 
   @Test
-  void aListenerThatThrowsEndsItsWatchWithTheCheckpointBeforeItsChange() {
+  void listenerExceptionEndsTheWatchWithoutAdvancingTheCheckpoint() {
     Watch watch = db.watch(Bytes.of("listen/"));
     CompletableFuture<Void> ended =
         watch.listen(

@@ -20,7 +20,7 @@ class ClusterMutantTest {
           "io.rutile.verify.cluster.");
 
   @Test
-  void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
+  void everyMutantIsCaught() throws ReflectiveOperationException {
     new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_SECONDS)
         .catchAll("ClusterMutants", ClusterMutants.all());
   }
@@ -32,7 +32,7 @@ class ClusterMutantTest {
   }
 
   @Test
-  void everyPlantedFaultOfTwoSitesIsCaught() throws ReflectiveOperationException {
+  void everyTwoSitesMutantIsCaught() throws ReflectiveOperationException {
     new SeedHunt(
             TwoSitesSim.class,
             ClusterViolation.class,

@@ -35,7 +35,7 @@ class DataMovementMutantTest {
 
   @ParameterizedTest
   @MethodSource("faults")
-  void plantedFaultIsCaught(Fault fault) throws ReflectiveOperationException {
+  void mutantIsCaught(Fault fault) throws ReflectiveOperationException {
     String caught =
         new SeedHunt(
                 DataMovementSim.class,

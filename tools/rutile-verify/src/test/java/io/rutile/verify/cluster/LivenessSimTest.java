@@ -46,7 +46,7 @@ class LivenessSimTest {
 
   @Test
   @Tag("night")
-  void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
+  void everyMutantIsCaught() throws ReflectiveOperationException {
     new SeedHunt(LivenessSim.class, ClusterViolation.class, UNDER_TEST, SEEDS, EPISODES)
         .catchAll("LivenessMutants", mutants());
   }

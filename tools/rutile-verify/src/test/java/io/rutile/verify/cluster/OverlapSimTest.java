@@ -17,7 +17,7 @@ class OverlapSimTest {
   private static final int FAULT_SECONDS = 400;
 
   @Test
-  void repairsLoseNeitherDataNorQuorums() {
+  void repairsPreserveDataAndQuorums() {
     List<String> required =
         Stream.concat(OverlappingFaults.PROBES.stream(), SimRebuild.PROBES.stream()).toList();
     Probes probes = new Probes();

@@ -22,7 +22,7 @@ class StaleEpochScenarioTest {
 
   /** Each of the three epoch checks is the only defense in some case. */
   @Test
-  void everySkippedCheckOfEpochsIsCaught() throws ReflectiveOperationException {
+  void everySkippedEpochCheckIsCaught() throws ReflectiveOperationException {
     new SeedHunt(StaleEpochScenario.class, ClusterViolation.class, UNDER_TEST, 1, TIMEOUT_SECONDS)
         .catchAll(
             "EpochMutants",

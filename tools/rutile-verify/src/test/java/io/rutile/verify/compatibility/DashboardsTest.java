@@ -142,7 +142,7 @@ class DashboardsTest {
   }
 
   @Test
-  void alertsFindTheirSeries() {
+  void alertsQueryExportedSeries() {
     await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkAlerts);
   }
 
@@ -177,7 +177,7 @@ class DashboardsTest {
   }
 
   @Test
-  void bundledDashboardAndAlertsFindTheirSeries() {
+  void bundledDashboardAndAlertsQueryExportedSeries() {
     await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkOwn);
   }
 

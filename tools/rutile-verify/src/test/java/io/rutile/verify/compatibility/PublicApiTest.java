@@ -58,7 +58,7 @@ class PublicApiTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void applicationsOfAReleaseStillWork(Path list) throws IOException {
+  void apiIsCompatibleWithEachRelease(Path list) throws IOException {
     PublicApi released = PublicApi.parse(Files.readAllLines(list));
 
     assertThat(released.types()).isNotEmpty();
@@ -66,14 +66,14 @@ class PublicApiTest {
   }
 
   @Test
-  void removalsAndNewAbstractMethodsAreBreaks() {
+  void removalsAndNewAbstractMethodsAreBreakingChanges() {
     assertThat(breaks(Released.class, Broken.class))
         .containsExactlyInAnyOrder(
             "Api lost: extends Runnable", "Api lost: size(): int", "Api now requires clear()");
   }
 
   @Test
-  void additionsAndNewDefaultsAreNot() {
+  void additionsAndNewDefaultMethodsAreCompatible() {
     assertThat(breaks(Released.class, Extended.class)).isEmpty();
   }
 

@@ -31,7 +31,7 @@ class CrashAtEveryWriteTest {
 
   /** With this seed, the leader builds a snapshot that it never sends. */
   @Test
-  void aHibernatingLeaderKeepsNoSnapshot() {
+  void hibernatingLeaderDeletesItsUnsentSnapshot() {
     assertThat(crashAt(2614809514L, Operation.ADD_REPLICA, 13, Outage.BLACKOUT)).isTrue();
   }
 

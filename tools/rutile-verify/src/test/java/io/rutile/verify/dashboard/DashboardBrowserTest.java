@@ -40,7 +40,7 @@ class DashboardBrowserTest {
   }
 
   @Test
-  void everySectionOpensAndUsersTextStaysText() {
+  void everySectionOpensAndEscapesUserText() {
     try (PdHarness pd = new PdHarness(directory.resolve("pd"))) {
       browser.open(pd.pd().clientUrl());
       browser.awaitText("#alerts", "The cluster has no stores yet");
@@ -79,7 +79,7 @@ class DashboardBrowserTest {
   }
 
   @Test
-  void thePageSaysWhenPdHasNoLeaderAndWhenItIsGone() {
+  void reportsLeaderlessAndUnreachablePd() {
     try (PdGroup group = PdGroup.start(directory.resolve("pd"), 3)) {
       PdServer survivor = group.follower();
       List<String> others =

@@ -70,7 +70,7 @@ class DashboardFaultTest {
   }
 
   @Test
-  void aKilledStoreComesFirstAndItsRestartIsRemembered() {
+  void killedStoreIsTheTopAlertAndItsRestartAppearsInEvents() {
     String name = "(" + cluster.address(0) + ")";
     cluster.kill(0);
     browser.awaitText(PROMPTLY, FIRST, name + " is down", "restart it", "pd-ctl store delete");
@@ -86,7 +86,7 @@ class DashboardFaultTest {
   }
 
   @Test
-  void aLostMajorityIsUnavailableData() {
+  void lostMajorityIsReportedAsUnavailableData() {
     cluster.pause(1);
     cluster.pause(2);
     try {
@@ -105,7 +105,7 @@ class DashboardFaultTest {
   }
 
   @Test
-  void aStalledLogComesFirstAndBackupsAreListed() throws IOException {
+  void failingLogBackupIsTheTopAlertAndBackupsAreListed() throws IOException {
     Path log = directory.resolve("log");
     rutile("log-backup", "start", log.toString());
     rutile("kv", "put", "key", "value");

@@ -47,7 +47,7 @@ class ArchiveTest {
   }
 
   @Test
-  void itHasTheToolsTheDocsAndOneBuildOfEachNativeLibrary() throws Exception {
+  void containsToolsDocsAndOneBuildOfEachNativeLibrary() throws Exception {
     for (String program : List.of("tikv-server", "pd-server", "tikv-ctl", "pd-ctl")) {
       assertThat(Programs.run(home.resolve("bin").resolve(program), "--version"))
           .startsWith("Rutile " + Programs.version() + " (compatible with TiKV 8.5.0)");

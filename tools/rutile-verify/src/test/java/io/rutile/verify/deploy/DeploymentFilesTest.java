@@ -27,7 +27,7 @@ class DeploymentFilesTest {
   private static final String CONFIG = "/template/metadata/annotations/rutile~1config.toml";
 
   @Test
-  void everyThirdPartyJarHasANoticeAndEveryLicenceItsText() throws IOException {
+  void everyThirdPartyJarHasANoticeAndALicenceText() throws IOException {
     List<String> prefixes =
         noticeValues("Jars").stream().map(glob -> glob.replace("*", "")).toList();
     try (Stream<Path> files = Files.list(DISTRIBUTION.resolve("lib"))) {
@@ -52,7 +52,7 @@ class DeploymentFilesTest {
   }
 
   @Test
-  void theyNameTheImageOfThisVersion() throws IOException {
+  void chartAndComposeFileUseTheCurrentImageVersion() throws IOException {
     assertThat(CHART.resolve("Chart.yaml")).content().contains("appVersion: " + Programs.version());
     assertThat(COMPOSE).content().contains("rutile:" + Programs.version());
   }
@@ -70,7 +70,7 @@ class DeploymentFilesTest {
 
   @Test
   @Tag("night")
-  void anUpgradeChangesNoImmutableField() throws Exception {
+  void upgradeDoesNotChangeImmutableFields() throws Exception {
     Programs.assumeInstalled("helm");
     Manifests released = Manifests.render(Manifests.RELEASED_CHART, "");
     Manifests current = Manifests.render(CHART, "");
@@ -96,7 +96,7 @@ class DeploymentFilesTest {
   }
 
   @Test
-  void theCheckFindsEveryStoreOfALargeClusterWithoutWritingAFile() throws Exception {
+  void upgradeCheckFindsEveryStoreOfALargeClusterWithoutWritingAFile() throws Exception {
     Programs.assumeInstalled("bash");
     String script =
         """
@@ -110,7 +110,7 @@ class DeploymentFilesTest {
 
   @ParameterizedTest
   @CsvSource({"10, 3, 0, ''", "10, 2, 1, would stop db-pd-2", "600, 3, 1, PD does not answer"})
-  void theCheckWaitsForTheServiceToDropARemovedMember(
+  void upgradeCheckWaitsForTheServiceToDropARemovedMember(
       int failingSeconds, int replicas, int exitCode, String reason) throws Exception {
     Programs.assumeInstalled("bash");
     String script =
@@ -130,7 +130,7 @@ class DeploymentFilesTest {
   /** --reuse-values replaces the chart's defaults with those of the installed chart. */
   @Test
   @Tag("night")
-  void theReleasedDefaultsGiveTheSamePods(@TempDir Path directory) throws Exception {
+  void reusingReleasedValuesRendersTheSameManifests(@TempDir Path directory) throws Exception {
     Programs.assumeInstalled("helm");
     Programs.run("cp", "-R", CHART, directory);
     Path reused = directory.resolve(CHART.getFileName());
@@ -144,7 +144,7 @@ class DeploymentFilesTest {
 
   @Test
   @Tag("night")
-  void theGatewaysServiceLeadsToAValidCommand() throws Exception {
+  void gatewayServiceMatchesItsPodAndTheCommandParses() throws Exception {
     Programs.assumeInstalled("helm");
     Manifests chart =
         Manifests.render(CHART, "gateway.enabled=true,gateway.advertiseAddr=db:1,tlsSecret=tls");
@@ -179,7 +179,7 @@ class DeploymentFilesTest {
           1db  | pd.replicas=3                    | must begin with a letter
           a-release-name-of-forty-seven-characters-in-all | pd.replicas=3 | at most 46
           """)
-  void aMistakeIsRefused(String release, String value, String reason) throws Exception {
+  void chartRejectsInvalidValues(String release, String value, String reason) throws Exception {
     Programs.assumeInstalled("helm");
     Programs.Result helm = Programs.attempt("helm", "template", release, CHART, "--set", value);
     assertThat(helm.exitCode()).isOne();
@@ -188,7 +188,7 @@ class DeploymentFilesTest {
 
   @Test
   @Tag("night")
-  void theBudgetsTellReplacedPodsFromOutdatedOnesButIgnoreScaling() throws Exception {
+  void disruptionBudgetsDistinguishPodRevisionsButIgnoreScaling() throws Exception {
     Programs.assumeInstalled("helm");
     String installed = revision("");
     assertThat(revision("store.replicas=5,pd.config=log.level = 'warn'")).isEqualTo(installed);

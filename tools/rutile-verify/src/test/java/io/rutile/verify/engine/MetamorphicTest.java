@@ -29,24 +29,24 @@ class MetamorphicTest {
   private static final Duration NIGHT = Duration.ofMinutes(5);
 
   @Test
-  void transactionsEqualTheModel(@TempDir Path directory) {
+  void transactionsMatchTheModel(@TempDir Path directory) {
     run(SeedRange.of(3), directory, true, 150);
   }
 
   @Test
-  void rawKeysEqualTheModel(@TempDir Path directory) {
+  void rawKeysMatchTheModel(@TempDir Path directory) {
     run(SeedRange.of(3), directory, false, 150);
   }
 
   @Test
   @Tag("night")
-  void transactionsEqualTheModelInLongHistories(@TempDir Path directory) {
+  void transactionsMatchTheModelInLongHistories(@TempDir Path directory) {
     run(SeedRange.nightly(Nightly.rounds(1, 3), NIGHT), directory, true, 400);
   }
 
   @Test
   @Tag("night")
-  void rawKeysEqualTheModelInLongHistories(@TempDir Path directory) {
+  void rawKeysMatchTheModelInLongHistories(@TempDir Path directory) {
     run(SeedRange.nightly(Nightly.rounds(1, 4), NIGHT), directory, false, 400);
   }
 

@@ -34,7 +34,7 @@ class InterleavingMutantTest {
 
   @ParameterizedTest
   @MethodSource("mutants")
-  void anInterleavingShowsTheBug(
+  void someInterleavingDetectsTheMutant(
       Mutant mutant, Class<? extends Runnable> scenario, @TempDir Path directory) throws Exception {
     Path file = directory.resolve(mutant.className().replace('.', '/') + ".class");
     Files.createDirectories(file.getParent());

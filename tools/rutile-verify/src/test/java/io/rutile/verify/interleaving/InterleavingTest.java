@@ -18,7 +18,7 @@ class InterleavingTest {
   @TempDir private Path directory;
 
   @Test
-  void latchesExcludeAndWakeEachCommandOnce() throws IOException, InterruptedException {
+  void latchesAreExclusiveAndWakeEachCommandOnce() throws IOException, InterruptedException {
     assertNoViolation(LatchScenario.class, INTERLEAVINGS);
   }
 

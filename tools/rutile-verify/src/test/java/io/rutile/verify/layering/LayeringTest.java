@@ -189,7 +189,7 @@ class LayeringTest {
   }
 
   @Test
-  void librariesStayBehindTheirPackages() {
+  void librariesAreUsedOnlyByAllowedPackages() {
     Set<String> violations = new TreeSet<>();
     for (JavaClass type : ProductClasses.ALL) {
       if (type.getPackageName().startsWith("io.rutile.verify")) {
@@ -209,7 +209,7 @@ class LayeringTest {
   }
 
   @Test
-  void clocksSleepAndRandomComeThroughTheSeams() {
+  void clocksSleepAndRandomnessAreNotUsedDirectly() {
     Set<String> violations = new TreeSet<>();
     for (JavaClass type : ProductClasses.ALL) {
       if (MAY_BE_NONDETERMINISTIC.stream().anyMatch(p -> within(type.getPackageName(), p))) {

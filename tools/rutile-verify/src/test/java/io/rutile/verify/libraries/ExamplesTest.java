@@ -61,7 +61,7 @@ class ExamplesTest {
   }
 
   @Test
-  void theClientContainsNothingThatCouldClash() throws IOException {
+  void clientJarContainsNoUnshadedDependencies() throws IOException {
     assertThat(files(built("rutile-java", ".jar")))
         .contains("io/rutile/client/Rutile.class")
         .noneMatch(name -> name.contains("/tipb/") || name.endsWith(".so"))

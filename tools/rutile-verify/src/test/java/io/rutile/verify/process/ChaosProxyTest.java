@@ -13,7 +13,7 @@ class ChaosProxyTest {
   private static final InetAddress HOST = InetAddress.getLoopbackAddress();
 
   @Test
-  void aCutEndsIdleAndNewConnectionsOfItsLinkOnly() throws IOException {
+  void cuttingALinkClosesOnlyItsIdleAndNewConnections() throws IOException {
     Links links = new Links();
     int port = FreePorts.next();
     try (ServerSocket server = new ServerSocket(0, 8, HOST);

@@ -24,7 +24,7 @@ class ClusterFaultTest {
   Path directory;
 
   @Test
-  void aLeaderIsKilled() {
+  void workloadsSurviveAKilledLeader() {
     long seed = FirstSeed.get();
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES);
         Connections connections = new Connections(cluster.pdEndpoint())) {

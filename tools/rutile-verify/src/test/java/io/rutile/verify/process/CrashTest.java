@@ -35,7 +35,7 @@ class CrashTest {
   private long lastTimestamp;
 
   @Test
-  void aKillLosesNothing() {
+  void acknowledgedWritesSurviveAKill() {
     long seed = FirstSeed.get();
     Random random = new Random(seed);
     try (Playground playground = Playground.start(directory, 1)) {

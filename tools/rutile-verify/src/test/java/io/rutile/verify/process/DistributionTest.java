@@ -28,7 +28,7 @@ class DistributionTest {
   }
 
   @Test
-  void changesToOtherModulesAndToTestsLeaveItCurrent() throws IOException {
+  void distributionStaysCurrentWhenOtherModulesOrTestsChange() throws IOException {
     write("tools/rutile-verify/target/classes/ClusterSim.class", "", 1);
     write("store/rutile-txn/target/test-classes/LatchesTest.class", "", 1);
     assertThat(Distribution.requireCurrent(checkout)).isEqualTo(checkout.resolve(HOME));

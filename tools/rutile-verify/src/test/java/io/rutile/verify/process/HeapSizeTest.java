@@ -50,7 +50,7 @@ class HeapSizeTest {
   @ParameterizedTest
   @CsvSource({"2, 2GB, 48", "8, 1GB, 64", "32, 2GB, 128"})
   @EnabledOnOs(OS.LINUX)
-  void theYoungGenerationFollowsTheCoresWithinTheMemory(String cores, String limit, long mib)
+  void youngGenerationScalesWithCoresAndIsCappedByMemory(String cores, String limit, long mib)
       throws IOException {
     // nproc obeys this variable.
     assertThat(javaOptions("memory-usage-limit = '" + limit + "'", "", cores))
@@ -72,7 +72,7 @@ class HeapSizeTest {
   }
 
   @Test
-  void onlyALaterJdkIgnoresAnOptionThatItLacks() throws IOException {
+  void unknownJvmOptionsAreIgnoredOnlyOnLaterJdks() throws IOException {
     assertThat(startOn("25.0.1")).contains("Unrecognized VM option 'Dropped'");
     assertThat(startOn("26")).contains("Runtime Environment").doesNotContain("Unrecognized");
   }

@@ -128,7 +128,7 @@ class LargeRequestsTest extends LargeRequestsFixture {
   }
 
   @Test
-  void aFrameOfLargeGetsAndPutsIsAnsweredItemByItem() throws Exception {
+  void everyItemInABatchOfLargeGetsAndPutsIsAnswered() throws Exception {
     ByteString key = ByteString.copyFromUtf8("frame");
     RawPutRequest put =
         RawPutRequest.newBuilder()

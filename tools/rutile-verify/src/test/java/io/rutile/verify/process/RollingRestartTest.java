@@ -36,7 +36,7 @@ class RollingRestartTest {
 
   @Test
   @Tag("night")
-  void aStoreThatIsAboutToStopGetsNoLeaders() {
+  void pdDoesNotTransferLeadersToAnEvictedStore() {
     long seed = FirstSeed.get();
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3);
         Connections connections = new Connections(cluster.pdEndpoint())) {

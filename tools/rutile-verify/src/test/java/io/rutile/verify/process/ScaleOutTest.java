@@ -57,7 +57,7 @@ class ScaleOutTest {
 
   @Test
   @Tag("night")
-  void aFourthStoreGetsItsShare() {
+  void replicasAndLeadersAreBalancedOntoAFourthStore() {
     long seed = FirstSeed.get();
     System.out.println("seed " + seed);
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3, 1, SMALL_MEMTABLES);

@@ -29,7 +29,7 @@ class StoreLivenessTest {
   Path directory;
 
   @Test
-  void writesResumeAfterALeaderGoesDeafAndAfterItsSuccessorIsKilled() {
+  void writesResumeAfterAOneWayPartitionAndAKilledLeader() {
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES, 1, LIVENESS_ONLY);
         Connections connections = new Connections(cluster.pdEndpoint())) {
       cluster.await("three replicas", () -> connections.replicated(STORES));

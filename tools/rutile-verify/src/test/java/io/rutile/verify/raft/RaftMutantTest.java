@@ -14,7 +14,7 @@ class RaftMutantTest {
       List.of("io.rutile.raft.", "io.rutile.verify.raft.");
 
   @Test
-  void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
+  void everyMutantIsCaught() throws ReflectiveOperationException {
     new SeedHunt(RaftSim.class, SimViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_TICKS)
         .catchAll("RaftMutants", RaftMutants.all());
   }

@@ -146,7 +146,7 @@ class BadRequestTest {
   }
 
   @Test
-  void aKeyThatIsTooLongIsRefusedByItsLength() {
+  void oversizedKeyIsRejectedWithTheSizeLimit() {
     RawPutResponse tooLong = client.tikv().rawPut(put(new byte[8193], new byte[1]));
     assertThat(tooLong.getError()).contains("8193").contains("8192");
     PrewriteRequest prewrite =
@@ -192,7 +192,7 @@ class BadRequestTest {
   }
 
   @Test
-  void requestsThatTakeMoreThanTheMemoryQuotaAreRefusedUntilThereIsRoom() {
+  void onlyRequestsAboveTheMemoryQuotaAreRejected() {
     assertThat(status(() -> client.tikv().rawPut(put(new byte[] {'k'}, new byte[2 << 20]))))
         .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(client.tikv().rawPut(put(new byte[] {'b'}, new byte[900 << 10])).getError())

@@ -266,7 +266,7 @@ class CoprocessorOverGrpcTest {
    * Index lookup pushdown needs the rows' region to have its leader on this store, as all do here.
    */
   @Test
-  void rowsAreLookedUpByTheEntriesOfAnIndex() throws Exception {
+  void indexLookupPushdownReturnsRows() throws Exception {
     for (long handle = 1; handle <= 3; handle++) {
       put(ByteString.copyFrom(entry(10 - handle, handle)), new byte[] {'0'});
     }
@@ -377,7 +377,7 @@ class CoprocessorOverGrpcTest {
   }
 
   @Test
-  void anotherRegionsQueryIsRefused() {
+  void queryForAnUnknownRegionGetsRegionNotFound() {
     Request.Builder request = query(timestamp(), 0, 6, 9);
     request.getContextBuilder().setRegionId(77_777);
     assertThat(client.tikv().coprocessor(request.build()).getRegionError().hasRegionNotFound())

@@ -105,7 +105,7 @@ class CorruptDataTest {
   }
 
   @Test
-  void theOnlyCopyIsNotRebuilt() throws Exception {
+  void storeWithTheOnlyReplicaIsNotRebuilt() throws Exception {
     Path segment = files("raft-engine", ".raftlog").iterator().next();
     flip(segment, 200);
     LiveConfig config =

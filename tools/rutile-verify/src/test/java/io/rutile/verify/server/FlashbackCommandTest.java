@@ -42,7 +42,7 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void onlyTheListedRegionsGoBack() {
+  void onlyTheListedRegionsAreFlashedBack() {
     List<String> keys = List.of("a1", "t1", "z1");
     keys.forEach(key -> put(key, "old"));
     long then = now();
@@ -57,7 +57,7 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void aCommittedTransactionKeepsTheKeysThatItLeftLocked() {
+  void flashbackKeepsLockedSecondariesOfACommittedTransaction() {
     long startTs = now();
     prewrite("a2", "kept", "a2", startTs);
     prewrite("z2", "kept", "a2", startTs);
@@ -70,7 +70,7 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void aResumedRunKeepsItsKeysAndNeedsNoClosedPrimary() {
+  void resumedRunKeepsItsRangesAndWorksWithThePrimaryInFlashback() {
     List<String> keys = List.of("a3", "t3", "z3");
     keys.forEach(key -> put(key, "old"));
     long then = now();
@@ -88,7 +88,7 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void aResumedRunLeavesTheReopenedRegionsAlone() {
+  void resumedRunSkipsRegionsThatAlreadyFinished() {
     long then = now();
     put("z5", "bad");
     interrupt(then, "", true, "-", "z5");
@@ -100,7 +100,7 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void aRunThatGcHasOvertakenIsGivenUp() {
+  void interruptedRunIsAbandonedOnceGcPassesItsVersion() {
     long then = now();
     put("z6", "kept");
     interrupt(then, "", true, "-", "z6");
@@ -124,7 +124,7 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void twoRangesThatNowShareARegionBothGoBack() {
+  void twoRangesThatNowShareARegionAreBothFlashedBack() {
     List<String> keys = List.of("b7", "c7", "d7");
     long then = now();
     keys.forEach(key -> put(key, "new"));

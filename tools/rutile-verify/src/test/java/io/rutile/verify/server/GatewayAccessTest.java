@@ -34,7 +34,8 @@ class GatewayAccessTest {
   private static final Bytes FOREIGN = Bytes.of("b/1");
 
   @Test
-  void aCallerHasItsOwnRightsAndNeverTheGateways(@TempDir Path directory) throws Exception {
+  void callersAreAuthorizedByTheirOwnRightsNotTheGateways(@TempDir Path directory)
+      throws Exception {
     try (SecuredCluster cluster = new SecuredCluster(directory)) {
       String anyPort = "https://127.0.0.1:0";
       PdServer pd =

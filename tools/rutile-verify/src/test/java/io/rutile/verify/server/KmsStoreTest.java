@@ -114,7 +114,7 @@ class KmsStoreTest {
   }
 
   @Test
-  void aStoreFollowsItsAliasToANewKey() throws IOException {
+  void storeSwitchesKeysWhenItsKmsAliasChanges() throws IOException {
     String alias = "{\"AliasName\": \"alias/store\", \"TargetKeyId\": \"%s\"}";
     Map<String, String> items = encryption(inKms("alias/store"), Map.of());
     String next = kms.createKey();

@@ -98,7 +98,7 @@ class StoreAccidentsTest {
   }
 
   @Test
-  void anOldImageIsRefusedBeforeItsPeersStart() throws Exception {
+  void staleDataDirectoryIsRejectedBeforeItsPeersStart() throws Exception {
     start("a", Map.of());
     start("b", Map.of()).close();
     DirectoryCopies.replace(directory.resolve("b"), directory.resolve("image"));
@@ -112,7 +112,7 @@ class StoreAccidentsTest {
   }
 
   @Test
-  void aStoreWhoseClockIsAheadOfPdsNeitherHidesNorCompactsAwayKeysWithATtl() {
+  void ttlKeysDoNotExpireEarlyWhenTheStoreClockIsAheadOfPd() {
     Clock behind =
         new Clock() {
           @Override

@@ -101,7 +101,7 @@ class StreamEndsTest {
   }
 
   @Test
-  void everyRequestStreamHasAnExpectedEnd() {
+  void everyClientStreamingRpcHasAnExpectedStatus() {
     Set<String> covered = new HashSet<>(EMPTY_STREAM_ENDS.keySet());
     covered.add(ETCD_WATCH);
 
@@ -109,7 +109,7 @@ class StreamEndsTest {
   }
 
   @Test
-  void emptyStreamsEnd() throws Exception {
+  void emptyStreamsEndWithTheExpectedStatus() throws Exception {
     assertThat(endsOfEmptyStreams()).containsExactlyInAnyOrderEntriesOf(EMPTY_STREAM_ENDS);
   }
 

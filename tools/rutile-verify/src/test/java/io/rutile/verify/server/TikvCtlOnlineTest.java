@@ -184,7 +184,7 @@ class TikvCtlOnlineTest {
   }
 
   @Test
-  void aStoreThatDoesNotAnswerIsNamed() {
+  void errorNamesAnUnreachableStore() {
     Ctl run = Ctl.run("--host", "127.0.0.1:1", "store");
     assertThat(run.code()).isEqualTo(1);
     assertThat(run.err()).startsWith("rutile: 127.0.0.1:1: connection refused");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(170)
 class WatchAccessTest {
   @Test
-  void aForbiddenWatchFailsAloneAlthoughItSharesAStream(@TempDir Path directory) throws Exception {
+  void deniedWatchDoesNotFailOtherWatchesOnItsStream(@TempDir Path directory) throws Exception {
     try (SecuredCluster cluster = new SecuredCluster(directory)) {
       String anyPort = "https://127.0.0.1:0";
       PdServer pd =

@@ -49,23 +49,23 @@ class TraceTest {
   @TempDir Path directory;
 
   @Test
-  void transactionsFollowPercolator() {
+  void transactionTracesConformToPercolator() {
     accepted("PercolatorTrace", traces(1, 16, TraceTest::transactions));
   }
 
   @Test
-  void timestampsFollowLeaderLease() {
+  void timestampTracesConformToLeaderLease() {
     accepted("LeaderLeaseTrace", traces(1, 3, seed -> MetaSteps.run(seed, directory)));
   }
 
   @Test
-  void regionsFollowRegionMergeAndResolvedTs() {
+  void regionTracesConformToRegionMergeAndResolvedTs() {
     cluster(1, 1);
   }
 
   @Test
   @Tag("night")
-  void manySeedsFollow() {
+  void tracesOfManySeedsConform() {
     inBatches(
         25, (from, to) -> accepted("PercolatorTrace", traces(from, to, TraceTest::transactions)));
     inBatches(
@@ -81,7 +81,7 @@ class TraceTest {
    */
   @Test
   @Tag("night")
-  void rareRunsFollow() {
+  void tracesOfRareScenariosConform() {
     accepted("PercolatorTrace", List.of(transactions(167), transactions(294)));
   }
 

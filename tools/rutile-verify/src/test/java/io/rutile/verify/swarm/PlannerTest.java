@@ -18,7 +18,7 @@ class PlannerTest {
   }
 
   @Test
-  void aHundredSeedsDrawEverything() {
+  void aHundredSeedsCoverEverySettingLoadAndFault() {
     List<Plan> plans = PLANS.subList(0, 100);
     assertThat(plans.stream().map(Plan::api)).contains(Api.values());
     assertThat(plans.stream().flatMap(plan -> plan.loss().stream()).map(Plan.Loss::during))
@@ -30,7 +30,7 @@ class PlannerTest {
   }
 
   @Test
-  void mostSeedsRunTheJvmThatShips() {
+  void mostSeedsUseTheProductionJvmOptions() {
     assertThat(PLANS.stream().filter(plan -> plan.settings().contains(Setting.CHEAP_JVM)))
         .hasSizeLessThan(PLANS.size() / 2);
   }
@@ -48,7 +48,7 @@ class PlannerTest {
   }
 
   @Test
-  void aLossLeavesASurvivor() {
+  void majorityLossLeavesAtLeastOneStore() {
     for (Plan plan : PLANS) {
       Set<Integer> members = new HashSet<>(IntStream.range(0, plan.stores()).boxed().toList());
       plan.events()

@@ -29,7 +29,7 @@ class SwarmTest {
   /** The caller sets the duration, and every wait within a run has its own deadline. */
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS)
-  void overlappingFaultsLoseNothing() throws IOException {
+  void noDataIsLostUnderOverlappingFaults() throws IOException {
     Environment environment = Environment.detect();
     Pattern wanted = Pattern.compile(System.getProperty("rutile.plans", ""), Pattern.DOTALL);
     SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ofMinutes(20))

@@ -22,7 +22,7 @@ class TxnMutantTest {
       List.of("io.rutile.engine.", "io.rutile.region.", "io.rutile.txn.", "io.rutile.verify.txn.");
 
   @Test
-  void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
+  void everyMutantIsCaught() throws ReflectiveOperationException {
     hunt("TxnMutants", 0, 60);
   }
 
