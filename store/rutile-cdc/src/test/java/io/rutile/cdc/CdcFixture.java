@@ -99,7 +99,7 @@ final class CdcFixture {
         });
   }
 
-  /** Every region id names the same data. */
+  /** A stub store that serves the same data for every region ID. */
   private Store store() {
     Peer peer = Peer.getDefaultInstance();
     RegionStatus status = new RegionStatus(REGION, peer, peer, 1, 1, 1, false, List.of());
@@ -190,7 +190,7 @@ final class CdcFixture {
     return client;
   }
 
-  /** Receives nothing until it reads. */
+  /** A client that receives events only when the test calls one of its read methods. */
   final class Client {
     final Connection connection;
     final List<Row> rows = new ArrayList<>();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class SuspendedScanTest {
   private static final long AMPLE = 1 << 30;
 
-  /** Too little for two rows, so a scan waits after each. */
+  /** A quota that is too small for two rows, so a scan suspends after each row. */
   private static final long SCARCE = 1 << 10;
 
   private static final long CHECKPOINT = 100;
@@ -78,7 +78,7 @@ class SuspendedScanTest {
     return client.rows;
   }
 
-  /** Many short histories, one long one, and some locks. */
+  /** Writes many keys with a few versions, one key with many versions, and some locks. */
   private static void write(CdcFixture cdc, SplittableRandom random, KvAPI api) {
     RawEntries raw = new RawEntries(APIVersion.V2);
     for (long ts = 2; ts <= 2000; ts += 2) {

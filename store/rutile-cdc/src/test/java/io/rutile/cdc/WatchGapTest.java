@@ -10,7 +10,7 @@ import io.rutile.cdc.CdcFixture.Client;
 import io.rutile.proto.cdcpb.Event.LogType;
 import org.junit.jupiter.api.Test;
 
-/** A range deletion of [b, c) that ends at timestamp 20. */
+/** Watches across a gap: a range deletion of [b, c) that ends at timestamp 20. */
 class WatchGapTest {
   private static final LogGap GAP =
       new LogGap(LogGap.Kind.DELETE_RANGE, 15, 20, new KeyRange(key("b"), key("c")));

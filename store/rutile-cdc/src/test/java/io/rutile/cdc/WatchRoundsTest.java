@@ -15,7 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two watches on one stream, for [a, b) and [b, c), beside a changefeed. */
+/** Two watches on one stream, for [a, b) and [b, c), and a changefeed on the same region. */
 class WatchRoundsTest {
   private final CdcFixture cdc = new CdcFixture(1 << 20);
   private final Client changefeed = cdc.subscribe(0);

@@ -74,7 +74,8 @@ class DuplicateScanTest {
   void aCompactionBetweenBatchesHidesNoDuplicate() {
     IntStream.rangeClosed(11, 20).forEach(ts -> commit('a', ts, WriteType.PUT));
     IntStream.of(11, 12).forEach(ts -> commit('b', ts, WriteType.PUT));
-    // Compaction filters ignore snapshots, so each new cursor sees what they have left.
+    // Compaction filters ignore snapshots, so each new cursor sees the data as it is after the
+    // compaction.
     RegionSnapshot filtered =
         (RegionSnapshot)
             Proxy.newProxyInstance(

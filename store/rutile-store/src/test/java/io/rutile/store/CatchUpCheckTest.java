@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a restarted store reports that it has caught up. */
+/** Checks when a restarted store reports that it has caught up. */
 class CatchUpCheckTest {
   @TempDir Path directory;
   private SimCluster cluster;

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The leader refuses conf changes that would stop its region. The test plays an outdated PD. */
+/**
+ * The leader refuses conf changes that would make its region unavailable. The test acts as a PD
+ * with outdated information.
+ */
 class ConfChangeSafetyTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int LEAVING = 1;

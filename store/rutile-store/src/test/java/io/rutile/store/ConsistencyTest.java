@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas are compared: equal ones never differ, and a planted difference is found. */
+/** Consistency checks never report equal replicas as different, and find an injected difference. */
 class ConsistencyTest {
   private static final long SECOND = SimClient.SECOND;
   @TempDir Path directory;

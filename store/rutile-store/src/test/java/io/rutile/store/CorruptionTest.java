@@ -134,13 +134,14 @@ class CorruptionTest {
 
     client.put("b5", "readable");
     cluster.runNanos(5 * SECOND);
-    cluster.engine(1).sync(); // A scan still passes the old value beneath a staged one.
+    // Without the sync, a scan would still pass over the corrupt old value under the staged one.
+    cluster.engine(1).sync();
     assertThat(cluster.runUntil(() -> stored(2, "b99"), 180 * SECOND)).isTrue();
   }
 
   /**
-   * Leaves the leader unable to read the first region, while the only healthy store needs its
-   * snapshot.
+   * Corrupts the first region on the leader and a file on one follower, while the only healthy
+   * store lags and needs a snapshot of that region.
    */
   private void lagBehindTwoCorruptStores(String followersBadKey) {
     config = MergeTest.shortLog();
@@ -421,7 +422,10 @@ class CorruptionTest {
     assertThat(KEYS).allMatch(this::leads);
   }
 
-  /** Corrupts the value in the second region. */
+  /**
+   * Starts three stores, corrupts the value in the second region, and waits until the store reports
+   * it.
+   */
   private void startAndReport(boolean blob) {
     start(3, true);
     if (blob) {

@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** GC rescans a region when its data index moves, so only writes and range changes may move it. */
+/**
+ * GC rescans a region when its data index advances, so only writes and range changes may advance
+ * it.
+ */
 class DataIndexTest {
   private static final long SECOND = SimClient.SECOND;
 

@@ -117,7 +117,8 @@ class DiskFailureTest {
           return writes.stream().anyMatch(DiskFailureTest::isRefused);
         });
     CompletableFuture<Applied> last = RealStore.put(store, context, "refused", 1);
-    RealStore.await("an answer", () -> isRefused(last)); // so all earlier rejections have arrived
+    // Once this write is rejected, all earlier rejections have arrived.
+    RealStore.await("an answer", () -> isRefused(last));
     writes.removeIf(DiskFailureTest::isRefused);
     return writes;
   }

@@ -125,7 +125,8 @@ class DrAutoSyncTest {
   }
 
   /**
-   * Starts a write, and asserts that a majority without the second data center does not commit it.
+   * Starts a write, and asserts that it does not commit while the second data center is
+   * unreachable.
    */
   private static CompletableFuture<Applied> waitsForWest(SimCluster cluster, String value) {
     CompletableFuture<Applied> put = new SimClient(cluster).tryPut("a", value);

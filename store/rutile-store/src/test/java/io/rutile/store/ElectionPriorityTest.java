@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ElectionPriorityTest {
   private static final long SECOND = SimClient.SECOND;
 
-  /** Its peer is the oldest, so it campaigns first when a leader is lost. */
+  /** The remote store. Its peer is the oldest, so it campaigns first when a leader is lost. */
   private static final int FAR = 0;
 
   private static final int LOST_LEADERS = 4;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A corrupt WAL takes the engine back to an earlier state, while the Raft log stays as it is. */
+/** A corrupt WAL rolls the engine back to an earlier state, while the Raft log stays intact. */
 class EngineLossTest {
   private static final byte[] FIRST = {};
   private static final byte[] LAST = {(byte) 0xFF};

@@ -111,7 +111,10 @@ class FollowerReadTest {
     return read.join();
   }
 
-  /** A TiKV leader gets one ReadIndex request per read, in its own format. */
+  /**
+   * Optionally makes the leader behave like TiKV, which is sent one ReadIndex request per read, in
+   * TiKV's format.
+   */
   private void answerAsTikv(boolean tikv) {
     if (tikv) {
       cluster.behaveAsTikv(cluster.indexOf(region.getLeader().getStoreId()));

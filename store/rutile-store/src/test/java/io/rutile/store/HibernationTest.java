@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With Raft's timers alone; {@link FailoverTest} covers hibernation under store liveness. */
+/**
+ * Hibernation with store liveness disabled. {@link FailoverTest} covers hibernation under store
+ * liveness.
+ */
 class HibernationTest {
   private static final long SECOND = SimClient.SECOND;
   private static final long MINUTE = 60 * SECOND;

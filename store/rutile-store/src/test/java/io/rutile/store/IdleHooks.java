@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** For tests that override a few hooks. */
+/** No-op transaction hooks, for tests that override only a few. */
 class IdleHooks implements TxnHooks {
 
   @Override

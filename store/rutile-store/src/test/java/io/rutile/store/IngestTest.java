@@ -218,7 +218,8 @@ class IngestTest {
       SSTMeta file = file(cluster, "b");
       for (int store = 2; store < 5; store++) {
         send(file, "b", store);
-        cluster.latency(store).set(Io.LOG, SECOND / 100); // so it accepts an offer later
+        // A slower log makes this store accept a leader transfer later.
+        cluster.latency(store).set(Io.LOG, SECOND / 100);
       }
       assertThat(ingest(cluster, file)).isCompletedExceptionally();
       cluster.runNanos(30 * SECOND);
@@ -229,7 +230,10 @@ class IngestTest {
     }
   }
 
-  /** Two stores skip the merge and the split by a snapshot, which leaves their sources behind. */
+  /**
+   * Two stores skip the merge and the split by installing a snapshot, which leaves their merge
+   * source peers behind.
+   */
   @Test
   void aLeftoverMergeSourceDoesNotBlockTheElectionOfANewRegion() {
     try (SimCluster cluster = cluster(6)) {
@@ -260,7 +264,10 @@ class IngestTest {
     }
   }
 
-  /** To the sources on those two stores, the target looks as if the merge had failed. */
+  /**
+   * Two stores skip the merge by installing a snapshot. To their source peers, the target then
+   * looks as if the merge had failed.
+   */
   @Test
   void aCommittedMergeIsNotRolledBackAfterAMajoritySkippedIt() {
     try (SimCluster cluster = cluster(6)) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Leader transfers while the third store lags by few entries, but needs a snapshot. */
+/** Leader transfers while the third store is only a few entries behind, but needs a snapshot. */
 class LaggingSuccessorTest {
   private SimCluster cluster;
   private SimClient client;
@@ -44,7 +44,7 @@ class LaggingSuccessorTest {
     cluster.runNanos(5 * SECOND);
     cluster.latency(0).freeze();
     Region region = ReplicationTest.where(cluster, "a").getRegion();
-    // Any proposal leaves a write of the Raft log hanging.
+    // Any proposal will do: it leaves a Raft log write hanging on the frozen disk.
     var _ =
         cluster.store(0).splitRegion(region.getId(), region.getRegionEpoch(), List.of(bytes("m")));
 

@@ -30,8 +30,9 @@ class LeaderLeaseTest {
   }
 
   /**
-   * The voters are paused across a tick and a message from the leader. The tick, late by almost a
-   * period, counts immediately, but the other nine must still take their full time.
+   * The voters are paused while a tick falls due and a message from the leader arrives. That tick
+   * is almost a full period late and counts immediately, but the other nine ticks must still take
+   * their full time.
    */
   @Test
   void votersWithholdVotesForNinePeriodsEvenAfterALateTick() {

@@ -117,7 +117,10 @@ class MergeRollbackTest {
     return client;
   }
 
-  /** Leaves the store without proof, as if a snapshot had taken the target past its split. */
+  /**
+   * Removes the store's proof that the merge failed, as if the target had skipped its split by
+   * installing a snapshot.
+   */
   private static void recordTargetSnapshot(SimCluster cluster, int store) {
     Region target = where(cluster, "z").getRegion();
     try (WriteBatch batch = cluster.engine(store).newWriteBatch()) {

@@ -50,7 +50,7 @@ class MergeTest {
         .with("raftstore.raft-log-gc-count-limit", 20);
   }
 
-  /** Three replicas of two regions that meet at "m", each with a key. */
+  /** Sets up two regions that meet at "m", each with three replicas and one key. */
   static SimClient splitInTwo(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");
@@ -235,8 +235,8 @@ class MergeTest {
   }
 
   /**
-   * The next leader has PrepareMerge in its log, but did not propose it. Once it is applied, the
-   * target may accept writes at any time, so the source must not serve local reads.
+   * The next leader has PrepareMerge in its log, but did not propose it. Once PrepareMerge is
+   * applied, the target may accept writes at any time, so the source must not serve local reads.
    */
   @Test
   void aMergingSourcesNewLeaderServesNoLocalReads() {
@@ -312,7 +312,7 @@ class MergeTest {
     }
   }
 
-  /** Otherwise that peer would reject a merge that the others apply. */
+  /** Otherwise the lagging peer would reject a merge that the other peers apply. */
   @Test
   void aRegionIsNotMergedWhileOnePeerIsBehindTheSnapshotOfAnother() {
     try (SimCluster cluster = new SimCluster(69, 5, shortLog(), directory)) {
@@ -510,7 +510,7 @@ class MergeTest {
       SimClient client = splitInTwo(cluster);
       Map<String, String> acknowledged = new TreeMap<>();
       int merges = 0;
-      // The faults can prevent every merge of the first rounds.
+      // Faults can prevent every merge in the first 12 rounds, so continue until one succeeds.
       for (int round = 0; round < 12 || (merges == 0 && round < 24); round++) {
         injectFault(cluster, random);
         if (id(cluster, "a") == id(cluster, "z")) {

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A learner from its addition until it has the region's data. */
+/** Covers the time from adding a learner until it has the region's data. */
 class NewPeerTest {
   @TempDir Path directory;
 
@@ -50,7 +50,7 @@ class NewPeerTest {
     }
   }
 
-  /** Otherwise PD would promote it, and the new region would have no quorum. */
+  /** Otherwise PD would promote the learner, and the new region would have no quorum. */
   @Test
   void aLearnerIsPendingInTheFirstHeartbeatOfASplitRegion() {
     try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {

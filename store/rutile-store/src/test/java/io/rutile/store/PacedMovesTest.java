@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which snapshots wait when a leader's store is busy with paced moves. */
+/** Checks which snapshots wait when the leader's store is busy with paced moves. */
 class PacedMovesTest {
   private static final long BUDGET = 8 << 20;
 

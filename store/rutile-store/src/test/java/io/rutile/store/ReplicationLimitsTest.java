@@ -180,7 +180,10 @@ class ReplicationLimitsTest {
     }
   }
 
-  /** Gives the keys "a" and "n" different leaders, and returns the store that leads "a". */
+  /**
+   * Puts the keys "a" and "n" in regions led by different stores, and returns the ID of the store
+   * that leads "a".
+   */
   private static long splitAcrossStores(SimCluster cluster, SimClient client) {
     client.put("a", "1");
     ReplicationTest.replicate(cluster, "a");

@@ -191,7 +191,7 @@ class ReplicationTest {
     }
   }
 
-  /** Only the first of its entries is overwritten by a new entry at the same index. */
+  /** Only the first of the old leader's entries is overwritten by a new entry at the same index. */
   @Test
   void writesOfADeposedLeaderAreAnswered() {
     try (SimCluster cluster = cluster(29)) {
@@ -401,7 +401,8 @@ class ReplicationTest {
       change(cluster, regionId, ConfChangeType.RemoveNode, learner);
       assertThat(cluster.runUntil(() -> dump(cluster, 1).isEmpty(), 20 * SECOND)).isTrue();
 
-      // The tombstone has the old conf_ver, which must not let a later one revive the same peer.
+      // The tombstone has the old conf_ver. A message with a higher conf_ver must not recreate the
+      // same peer.
       assertThat(cluster.runUntil(() -> !cluster.hasPeer(1, regionId), 20 * SECOND)).isTrue();
       cluster.runNanos(SECOND);
       cluster

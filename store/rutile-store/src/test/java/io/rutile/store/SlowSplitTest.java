@@ -153,7 +153,7 @@ class SlowSplitTest {
     merge(cluster, "a", "z");
     cluster.runNanos(3 * SECOND);
     slow.resume("apply");
-    cluster.step(); // the target asks for its source
+    cluster.step(); // the target asks its source to catch up
     slow.stall("apply");
     cluster.runNanos(SECOND);
     ReplicationTest.change(cluster, id("z"), ConfChangeType.RemoveNode, slowPeer("z"));
@@ -202,7 +202,8 @@ class SlowSplitTest {
     split(cluster, "a", "f");
     split(cluster, "h", "p");
     client.put("a", "new");
-    // The first target is stopped for a snapshot that the second rejects, and is then revived.
+    // The first target peer is stopped to make room for a snapshot. The second target rejects that
+    // snapshot, and the first is then revived.
     assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
     assertThat(cluster.runUntil(() -> cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
     ReplicationTest.isolate(cluster, SLOW);
@@ -226,7 +227,7 @@ class SlowSplitTest {
     cluster.latency(SLOW).stall("apply");
     merge(cluster, "h", "a");
     cluster.runNanos(3 * SECOND);
-    cluster.crash(SLOW); // it forgets that the merge is committed
+    cluster.crash(SLOW); // the store forgets that the merge is committed
     merge(cluster, "a", "z");
     for (int i = 0; i < 60; i++) {
       client.put("h", "v" + i);
@@ -257,7 +258,7 @@ class SlowSplitTest {
     merge(cluster, "p", "a");
     split(cluster, "a", "t");
     cluster.runNanos(5 * SECOND);
-    // The target's loop sees the peer's successor before it sees the merges.
+    // The target's loop sees a message for the replacement peer before it sees the merges.
     slow.stall(targetLoop);
     Peer removed = slowPeer("z");
     ReplicationTest.change(cluster, target, ConfChangeType.RemoveNode, removed);
@@ -295,7 +296,7 @@ class SlowSplitTest {
     merge(cluster, "a", "z");
     cluster.runNanos(3 * SECOND);
     slow.resume("apply");
-    cluster.step(); // the target asks for its source
+    cluster.step(); // the target asks its source to catch up
     slow.stall("apply");
     cluster.runNanos(SECOND);
     UnsafeRecoveryTest.step(cluster, SLOW, RecoveryPlan.newBuilder().addTombstones(source));

@@ -73,7 +73,7 @@ class StalePeerTest {
     }
   }
 
-  /** Until it is gone, its store is not ready. */
+  /** The store is not ready until the removed learner is destroyed. */
   @Test
   void aLearnerRemovedWhileItsStoreWasDownIsDestroyedSoonAfterTheRestart() {
     try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
@@ -97,7 +97,10 @@ class StalePeerTest {
     }
   }
 
-  /** Of its former members, one is down and the other's tombstone still lists it. */
+  /**
+   * Of the removed peer's two former members, one is down and the other has a tombstone that still
+   * lists the peer.
+   */
   @Test
   void aRemovedPeerThatBlocksAnotherRegionsElectionIsDestroyedAtOnce() {
     try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {

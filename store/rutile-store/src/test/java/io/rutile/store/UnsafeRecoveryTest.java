@@ -206,7 +206,7 @@ class UnsafeRecoveryTest {
       long id = withLearner(cluster, new SimClient(cluster)).getId();
       long applied = status(cluster, 0, id).appliedIndex();
       ReplicationTest.change(cluster, id, ConfChangeType.RemoveNode, status(cluster, 3, id).peer());
-      // The probe is applied, so the removal has just been proposed.
+      // Once the probe entry is applied, the removal has just been proposed.
       assertThat(
               cluster.runUntil(() -> status(cluster, 0, id).appliedIndex() > applied, 70 * SECOND))
           .isTrue();
@@ -253,7 +253,10 @@ class UnsafeRecoveryTest {
     return region;
   }
 
-  /** The leader goes last, so its uncommitted entries reach the learner. */
+  /**
+   * Crashes the three voters. The leader crashes last, so that its uncommitted entries reach the
+   * learner.
+   */
   private static void loseVoters(SimCluster cluster) {
     cluster.crash(1);
     cluster.crash(2);

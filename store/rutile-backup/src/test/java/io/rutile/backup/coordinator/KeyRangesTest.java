@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** No key is skipped or counted twice where the coordinator divides a range. */
+/** Checks that no key is skipped or counted twice when the coordinator divides a range. */
 class KeyRangesTest {
   private static KeyRange span(String start, String end) {
     return new KeyRange(start.getBytes(UTF_8), end.getBytes(UTF_8));

@@ -48,7 +48,7 @@ class LogChecksumTest {
     return new LogEvent(KeyCodec.encode(key, commitTs), write.encode());
   }
 
-  /** Spreads events over files that overlap, and puts some into two of them. */
+  /** Spreads the events over overlapping files, and duplicates some of the events. */
   private List<LogFile> files(List<LogEvent> events, SplittableRandom random) {
     Map<Integer, List<LogEvent>> byFile = new TreeMap<>();
     for (LogEvent event : events) {

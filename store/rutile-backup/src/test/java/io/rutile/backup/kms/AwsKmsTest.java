@@ -99,7 +99,10 @@ class AwsKmsTest {
     }
   }
 
-  /** A ciphertext is the ID of its key. Decrypt checks that ID only if the request names a key. */
+  /**
+   * The mock's ciphertext is just the key ID. Decrypt checks that ID only if the request names a
+   * key.
+   */
   private Response answer(MockService.Request request) {
     String key = request.json().path("KeyId").asString("").replace("alias/test", aliasTarget);
     String ciphertext = Base64.getEncoder().encodeToString(key.getBytes(UTF_8));

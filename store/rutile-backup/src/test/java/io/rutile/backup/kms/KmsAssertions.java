@@ -8,7 +8,7 @@ import org.assertj.core.api.AbstractThrowableAssert;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 final class KmsAssertions {
-  /** Every credential of the tests contains this. */
+  /** Every credential in these tests contains this string. */
   static final String SECRET = "hush";
 
   private KmsAssertions() {}

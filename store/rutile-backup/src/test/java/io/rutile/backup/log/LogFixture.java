@@ -56,9 +56,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * One store's log backup, stepped manually on the test's thread. The clock rejects every pause
- * between ticks, so each call of a job runs exactly one tick. The fixture acts as the store's
- * clock, its regions and the rest of its cluster.
+ * One store's log backup, stepped manually on the test's thread. The clock refuses to sleep between
+ * ticks, so each call of a job runs exactly one tick. The fixture acts as the store's clock, its
+ * regions and the rest of its cluster.
  */
 final class LogFixture implements Clock, RaftKv, LogCluster {
   static final long STORE = 1;
@@ -120,7 +120,8 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
             7, StorageBackend.newBuilder().setS3(s3).build(), CipherInfo.getDefaultInstance());
   }
 
-  // The jobs, in the order in which they are started.
+  // Runs one tick of the task watcher. This and the following methods pick their job by the order
+  // in which the jobs were started.
 
   void watch() {
     jobs.getFirst().run();
@@ -181,7 +182,9 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     return LogArchive.open(storage);
   }
 
-  /** The keys whose commits a restore from {@code fromTs} finds, along with their values. */
+  /**
+   * Returns the keys for which a restore from {@code fromTs} finds both the commit and the value.
+   */
   SortedSet<String> restorable(long fromTs) {
     LogArchive archive = archive();
     LogArchive.Window window = archive.window(fromTs, archive.checkpoint());
@@ -226,7 +229,9 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     return key.isEmpty() ? Bytes.EMPTY : KeyCodec.encode(key.getBytes(UTF_8));
   }
 
-  /** The store leads a new region, or a known one in another epoch. */
+  /**
+   * Makes the store the leader of a new region, or changes the epoch and range of a known region.
+   */
   Region lead(long id, long version, String start, String end) {
     Region region =
         Region.newBuilder()
@@ -244,7 +249,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     return region;
   }
 
-  /** Every region loses its leader and gets it back. */
+  /** Makes the store lose and regain the leadership of every region. */
   void reelect() {
     for (Region region : regions.values()) {
       log.onRoleChange(region, 2, false);

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The checkpoint never passes a change that is not in the log, whatever happens in between. */
+/**
+ * Checks that the checkpoint never passes a change that is missing from the log, despite failures
+ * and region changes.
+ */
 class LogSessionTest {
   private static final String ROOT = "/tidb/br-stream/";
 

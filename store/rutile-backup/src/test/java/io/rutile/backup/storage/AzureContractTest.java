@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The storage contract on Azurite. It uses a SAS, whose signature leaves the page size open. */
+/**
+ * The storage contract on Azurite. It uses a SAS, whose signature does not cover the page size that
+ * the proxy adds.
+ */
 @Tag("night")
 class AzureContractTest extends RemoteStorageContract {
   private static final String ACCOUNT = Emulator.AZURE_ACCOUNT;

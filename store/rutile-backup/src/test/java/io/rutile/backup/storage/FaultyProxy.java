@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
  * unchanged and the server sees a cut connection too. A connection carries one request.
  */
 final class FaultyProxy implements AutoCloseable {
-  /** Where a body is cut. Shorter ones pass, and do not count as a fault's requests. */
+  /**
+   * The offset at which a body is cut. Shorter bodies pass unchanged and do not count toward the
+   * fault's limit.
+   */
   static final int CUT_AT_BYTES = 100_000;
 
   private static final Pattern LENGTH = Pattern.compile("(?im)^content-length: *(\\d+)");

@@ -69,7 +69,10 @@ class GcsContractTest extends RemoteStorageContract {
     return error(429, "Too many requests");
   }
 
-  /** {@link GcsCredentialsTest} covers an answer that quotes the token, which changes here. */
+  /**
+   * The token changes during these tests, so the error does not quote it. {@link
+   * GcsCredentialsTest} covers that case.
+   */
   @Override
   Fault expired() {
     return error(401, "The token has expired");

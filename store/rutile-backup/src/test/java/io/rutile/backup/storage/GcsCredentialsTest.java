@@ -18,7 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The credentials in a request become access tokens, and never part of an error. */
+/**
+ * Checks that a request's credentials are exchanged for access tokens and never appear in an error.
+ */
 class GcsCredentialsTest {
   @AutoClose private GoogleTokenService service;
   private Map<String, String> environment = Map.of();

@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Stands in for Google's OAuth and STS endpoints on loopback, and makes credentials that use it.
  */
 final class GoogleTokenService implements AutoCloseable {
-  /** Tokens are this, followed by the number of the request. */
+  /** The prefix of each issued token, which ends with the number of the request. */
   static final String TOKEN = "TOPSECRET";
 
   private final HttpServer server =

@@ -27,13 +27,15 @@ abstract class RemoteStorageContract extends StorageContract {
 
   abstract FaultyProxy proxy();
 
-  /** The service's answer to too many requests. */
+  /** The service's throttling response. */
   abstract Fault throttled();
 
-  /** The service's answer to an expired credential. It has the word "expired", and the secret. */
+  /**
+   * The service's response to an expired credential. It contains the word "expired" and the secret.
+   */
   abstract Fault expired();
 
-  /** What the storage authenticates with. */
+  /** The credential that the storage authenticates with. */
   abstract String secret();
 
   @AfterEach
@@ -110,7 +112,8 @@ abstract class RemoteStorageContract extends StorageContract {
     assertSame(storage.read("sst"), content);
     assertThat(proxy().injected()).isOne();
 
-    // Azure's library resumes after a cut, so the object must outlast its retries.
+    // Azure's SDK resumes an interrupted download, so the object must be large enough to exhaust
+    // its retries.
     storage.write("sst", randomBytes(FaultyProxy.CUT_AT_BYTES * 20));
     proxy().inject(0, Integer.MAX_VALUE, new Fault.CutDownload());
     assertThatThrownBy(() -> drain(storage.read("sst", 0)))

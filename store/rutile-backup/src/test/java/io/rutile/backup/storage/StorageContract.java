@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The behaviour required of every backend. {@link RemoteStorageContract} adds network faults. */
 abstract class StorageContract {
-  /** Three of S3's parts, and three of Azure's blocks. */
+  /** Large enough to need three S3 parts or three Azure blocks. */
   static final int LARGE_BYTES = 2 * (int) Storages.PART_BYTES + 17;
 
   @TempDir Path directory;

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UploadTest {
   private static final String S3 = "s3://backups?access-key=id&secret-access-key=secret";
 
-  /** More than the buffers of a socket hold. */
+  /** Larger than a socket's buffers. */
   private static final int LARGE_BYTES = 12 << 20;
 
   private final List<Long> uploadedSizes = new CopyOnWriteArrayList<>();
@@ -64,7 +64,7 @@ class UploadTest {
     }
   }
 
-  /** The caller has no other permission. */
+  /** Accepts a PUT and denies everything else, as for a caller that may only upload. */
   private void acceptPut(HttpExchange exchange) throws IOException {
     if (!exchange.getRequestMethod().equals("PUT")) {
       reject(exchange, 403, "AccessDenied");

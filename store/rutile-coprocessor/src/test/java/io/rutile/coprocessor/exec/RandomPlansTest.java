@@ -141,8 +141,8 @@ class RandomPlansTest {
     private boolean gathers;
 
     /**
-     * How TiDB combines partial results. Null for a plan with a step after one that gathers: TiDB
-     * sends none, so it runs without limits.
+     * How TiDB combines partial results. Null if another step follows a limit, sort or aggregation.
+     * TiDB sends no such plan, so the test runs it without paging or key limits.
      */
     private @Nullable UnaryOperator<List<@Nullable Long[]>> merge = UnaryOperator.identity();
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class ExpressionCompilerTest {
   private static final int COLLATION = -46;
 
-  /** Functions such as LOWER depend on it, and a scan does not specify it. */
+  /** Functions such as LOWER depend on the character set, and a scan does not specify it. */
   @Test
   void aColumnHasTheCharacterSetThatTheExpressionNames() {
     io.rutile.proto.tipb.FieldType named =

@@ -16,7 +16,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Functions that follow TiDB where TiKV does not, so that pushing a filter down changes nothing.
+ * Functions that match TiDB where TiKV differs, so that pushing a filter down does not change the
+ * result.
  */
 class TidbAgreementTest {
   @Test

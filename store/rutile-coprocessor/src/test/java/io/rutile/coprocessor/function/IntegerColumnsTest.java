@@ -65,7 +65,8 @@ class IntegerColumnsTest {
         BigInteger value = a == null || b == null ? null : operation.apply(a, b);
         expected.add(value);
         if (value != null && !compares) {
-          // TiKV rejects a negative factor with an unsigned one, even if that is 0.
+          // TiKV rejects multiplying a negative number by an unsigned one, even if the unsigned one
+          // is 0.
           boolean refused =
               name == ScalarFuncSig.MultiplyInt && unsigned && (a.signum() < 0 || b.signum() < 0);
           fits &=

@@ -79,7 +79,7 @@ class RegexpTest {
   }
 
   private static String matches(String pattern, byte[] text) throws RegexpException {
-    // Bytes around the text must not be seen.
+    // Pad the text, to check that the search ignores bytes outside its range.
     byte[] longer = new byte[text.length + 2];
     Arrays.fill(longer, (byte) 'a');
     System.arraycopy(text, 0, longer, 1, text.length);

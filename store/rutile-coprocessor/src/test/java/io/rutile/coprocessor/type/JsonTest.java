@@ -179,7 +179,7 @@ class JsonTest {
         json.compareTo(Json.of(document));
         assertTrue(json.text().length < 1000);
       } catch (RutileException e) {
-        // The declared failure.
+        // Corrupt input may throw this exception.
       }
     }
   }

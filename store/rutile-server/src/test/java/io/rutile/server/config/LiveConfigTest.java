@@ -124,7 +124,7 @@ class LiveConfigTest {
     assertThat(live.current().log().level()).isEqualTo("debug");
     assertThat(file).hasContent("gc.batch-keys = 'many'");
 
-    // Unlike a read-only file, a directory stops root too.
+    // Use a directory, because root could still write to a read-only file.
     Files.delete(file);
     Files.createDirectory(file);
     assertThatThrownBy(() -> live.change(Map.of("log.level", "warn"), true))

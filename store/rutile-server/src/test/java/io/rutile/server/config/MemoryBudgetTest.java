@@ -27,13 +27,13 @@ class MemoryBudgetTest {
     assertThat(plan.blockCacheBytes() * 100 / plan.memoryBytes()).isEqualTo(cachePercent);
   }
 
-  /** The smallest is the heap of a 2 GB store, of the Helm chart's PD, and of a playground. */
+  /** The smallest heap here is that of a 2 GB store, the Helm chart's PD, or a playground. */
   @ParameterizedTest
   @ValueSource(longs = {512, 640, 1024, 2048, 4096, 16_384, 262_144})
   void allSharesFitIntoTheHeapAtTheirPeaks(long heapMib) {
     long heap = heapMib << 20;
     long store = 0;
-    long pd = Share.REQUESTS.bytes(heap); // PD's requests do not overdraw
+    long pd = Share.REQUESTS.bytes(heap); // PD's requests never exceed their share
     for (Share share : Share.values()) {
       if (share.name().startsWith("PD_")) {
         pd += share.peakBytes(heap);

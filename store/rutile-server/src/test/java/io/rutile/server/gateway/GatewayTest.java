@@ -189,7 +189,7 @@ class GatewayTest {
           new ClientCall.Listener<>() {
             @Override
             public void onHeaders(Metadata headers) {
-              started.complete(headers); // They are flushed with the response.
+              started.complete(headers); // The headers are flushed together with the response.
             }
           },
           new Metadata());
@@ -362,7 +362,7 @@ class GatewayTest {
     }
   }
 
-  /** Signs each response with its ID, in the error field. */
+  /** A store that identifies itself by putting its ID in the error field of each response. */
   private final class FakeStore extends TikvGrpc.TikvImplBase
       implements ServerInterceptor, AutoCloseable {
     final OnePortServer server = OnePortServer.builder().service(this).interceptor(this).start();

@@ -139,7 +139,7 @@ class JoinCheckTest {
     assertThat(new JoinCheck(List.of(gone), null).obstacles(V1_SETTINGS)).isEmpty();
   }
 
-  /** So that TiKV stores can restart without PD rejecting them. */
+  /** Reporting the oldest version lets TiKV stores restart without being rejected by PD. */
   @Test
   void aStoreReportsTheOldestTikvVersion() {
     assertThat(new JoinCheck(List.of(), null).versionToReport(null)).isEqualTo("8.5.0");

@@ -348,7 +348,7 @@ class BackupTest {
     assertThat(backUp(stores.leaderStore(left), request("s5", "t", 1, "split").build())).isEmpty();
   }
 
-  /** An operator can create such boundaries, as can earlier RawKV data. */
+  /** Such boundaries can come from an operator's split or from earlier RawKV data. */
   @Test
   void regionBoundariesMayBeUnencodedKeys() throws Exception {
     put("w1", "1");
@@ -371,7 +371,9 @@ class BackupTest {
     List<BackupResponse> all =
         await()
             .atMost(Duration.ofSeconds(40))
-            .until(() -> backUpAll(request), answers -> answers.size() == 3); // each has a leader
+            .until(
+                () -> backUpAll(request),
+                answers -> answers.size() == 3); // wait until each region has a leader
     assertThat(files(all)).extracting(File::getTotalKvs).containsExactlyInAnyOrder(1L, 1L, 1L);
     assertThat(all)
         .extracting(answer -> answer.getStartKey().toStringUtf8())

@@ -339,7 +339,7 @@ class ChangeFeedTest {
     }
   }
 
-  /** TiCDC starts like this when GC has reached its barrier. */
+  /** TiCDC subscribes with such a checkpoint when the safe point has reached its GC barrier. */
   @Test
   @Tag("night")
   void aCheckpointJustBelowTheSafePointLosesNothing(@TempDir Path own) throws Exception {

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The Java client's transactions and lock resolution against a real store, through a proxy that
  * loses chosen requests and responses.
  */
-@SuppressWarnings("deprecation") // The forwarders are under test too.
+@SuppressWarnings("deprecation") // The deprecated forwarding API is under test too.
 class ClientTransactionTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -316,7 +316,7 @@ class ClientTransactionTest {
     assertThat(read(right)).contains("v");
   }
 
-  /** A TTL of 0 in the primary's status must not be taken for a rollback. */
+  /** A TTL of 0 in the primary's status must not be mistaken for a rollback. */
   @Test
   void anAsyncCommitWithoutTtlIsResolvedAsAWhole() {
     proxy.inject(TikvGrpc.getKvCommitMethod(), LOSE_REQUEST);

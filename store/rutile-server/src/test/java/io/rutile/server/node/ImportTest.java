@@ -478,7 +478,7 @@ class ImportTest {
     }
   }
 
-  /** Two bytes each on the wire, but gigabytes once decoded. */
+  /** An empty pair takes two bytes on the wire, but the decoded chunk would take gigabytes. */
   @Test
   void aChunkOfTooManyPairsIsRefusedBeforeItIsDecoded() {
     WriteBatch.Builder pairs = WriteBatch.newBuilder().setCommitTs(1);

@@ -25,8 +25,8 @@ class LeaderTransferTest {
   private static final int TRANSFERS = 7;
 
   /**
-   * Below the election timeout of one to two seconds, which shows that no transfer waited for one.
-   * The goal is 200 ms, but busy machines are slow.
+   * Below the election timeout of one to two seconds, so a lower median shows that transfers do not
+   * wait for an election timeout. The goal is 200 ms, but busy machines are slow.
    */
   private static final Duration MEDIAN_MAX = Duration.ofMillis(900);
 
@@ -76,7 +76,7 @@ class LeaderTransferTest {
       if (hinted != 0) {
         leader = hinted;
       } else {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2)); // as a client backs off
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2)); // back off, as a client would
       }
       return false;
     }

@@ -25,7 +25,7 @@ class MoveBudgetTest {
     }
   }
 
-  /** Moves as fast as allowed, and returns the mean rate. */
+  /** Simulates moves at the allowed rate for the given time, and returns the mean rate. */
   private long move(int seconds, IntToDoubleFunction p99) {
     long total = 0;
     for (int second = 0; second < seconds; second++) {

@@ -75,7 +75,10 @@ class RawFeedTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** This PD has no keyspace names, which the public client would look up. */
+  /**
+   * Builds a router directly, because the public client looks up keyspace names, which this PD
+   * lacks.
+   */
   private static Router router(Keyspace keyspace) {
     return new Router(new Cluster(channels, pd, Clock.system()), keyspace);
   }

@@ -177,7 +177,10 @@ class SilentClientsTest {
     await().atMost(TIMEOUT).until(() -> waitingBytes() == 0);
   }
 
-  /** Interleaved with a store that has no subscriber, so that a busy machine slows both. */
+  /**
+   * Alternates between this store and one without a subscriber, so that a busy machine slows both
+   * alike.
+   */
   @Test
   @Tag("night")
   void aClientThatDoesNotReadDoesNotSlowWrites(@TempDir Path elsewhere) throws Exception {

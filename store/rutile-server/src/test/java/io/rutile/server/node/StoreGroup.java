@@ -63,7 +63,7 @@ final class StoreGroup implements AutoCloseable {
       all.put("server.status-addr", "127.0.0.1:0");
       all.put("storage.data-dir", directory.resolve("store" + i).toString());
       all.put("pd.endpoints", pd.endpoint());
-      all.put("log-backup.enable", "false"); // this PD keeps no tasks
+      all.put("log-backup.enable", "false"); // the fake PD cannot store log backup tasks
       all.put("raftstore.raft-base-tick-interval", "100ms");
       all.put("raftstore.pd-heartbeat-tick-interval", "500ms");
       all.put("raftstore.raft-store-max-leader-lease", "800ms");
@@ -77,7 +77,9 @@ final class StoreGroup implements AutoCloseable {
     await().atMost(TIMEOUT).until(() -> !pd.regions.isEmpty());
   }
 
-  /** Only the first store has regions. */
+  /**
+   * Starts the stores without replicating the first region, so only the first store has a replica.
+   */
   static StoreGroup unreplicated(Path directory, int stores, Map<String, String> items)
       throws Exception {
     return new StoreGroup(items, directory, stores);
@@ -113,8 +115,8 @@ final class StoreGroup implements AutoCloseable {
   }
 
   /**
-   * The latest heartbeat of the region that holds an encoded key. Waits for the first one, which
-   * lags a split.
+   * Returns the latest heartbeat of the region that holds an encoded key. Waits if there is none
+   * yet, as after a split.
    */
   RegionHeartbeatRequest regionOf(byte[] key) {
     return await()

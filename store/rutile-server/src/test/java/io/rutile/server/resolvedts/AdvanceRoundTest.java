@@ -29,7 +29,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The resolved ts advances only with a quorum, of both configurations in a joint state. */
+/**
+ * The resolved ts advances only if a quorum confirms the leader. A joint state needs a quorum of
+ * both configurations.
+ */
 class AdvanceRoundTest {
   private static final long OWN_STORE = 1;
   private static final long TERM = 7;
@@ -90,7 +93,7 @@ class AdvanceRoundTest {
     assertThat(run(joint)).isEqualTo(TIMESTAMP);
   }
 
-  /** Another leader, which has applied more than this one, may already be writing to its keys. */
+  /** Another leader that has applied more entries may already be writing to the region's keys. */
   @Test
   void aSplittingOrMergingRegionDoesNotAdvance() {
     following.addAll(List.of(2L, 3L));

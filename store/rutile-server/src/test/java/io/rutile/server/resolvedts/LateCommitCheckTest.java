@@ -33,7 +33,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leader of a region whose safe ts is 100. */
+/** Detection of late commits on the leader of a region whose safe ts is 100. */
 class LateCommitCheckTest {
   private static final Region REGION =
       Region.newBuilder()

@@ -80,7 +80,10 @@ class RoundSchedulerTest {
     assertThat(began).containsExactly("all 5", "all 12");
   }
 
-  /** No new round starts right away: a read that is still waiting will request one again. */
+  /**
+   * The request is dropped, because a read that is still waiting after the round will request
+   * another one.
+   */
   @Test
   void aRequestDuringARoundDoesNotHastenTheNext() {
     held = true;
@@ -103,7 +106,7 @@ class RoundSchedulerTest {
     assertThat(began).containsExactly("all 2");
   }
 
-  /** Waiting reads and followers do not delay each other's rounds. */
+  /** Rounds for waiting reads and rounds for change feeds do not delay each other. */
   @Test
   void followedRegionsGetExtraRounds() {
     scheduler.start();

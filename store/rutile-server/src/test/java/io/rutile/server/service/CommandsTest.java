@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The behaviour that derives from an entry in the command table. */
+/** Checks the behaviour that is derived from each entry in the command table. */
 class CommandsTest {
   private final Commands commands = commands();
 

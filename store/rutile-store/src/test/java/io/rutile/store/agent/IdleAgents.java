@@ -11,7 +11,7 @@ public final class IdleAgents {
     agent.mailbox().onMail(() -> untilNanos = Long.MIN_VALUE);
   }
 
-  /** Call before running the agents, so that any command they send cancels it. */
+  /** Call before running the agents, so that any command they send cancels the idle period. */
   public void expectIdle() {
     untilNanos = Long.MAX_VALUE;
   }

@@ -89,11 +89,11 @@ class ApplyWorkerTest {
         index);
   }
 
-  /** The ID may have been reused, and then no snapshot would bring the data back. */
+  /** The region ID may have been reused, in which case no snapshot would restore the data. */
   @Test
   void aSplitKeepsTheDataOfANewRegionWhoseIdIsInUse() {
     try (WriteBatch before = engine.newWriteBatch()) {
-      before.put(Cf.RAFT, LocalKeys.regionState(3), new byte[] {1}); // its tombstone
+      before.put(Cf.RAFT, LocalKeys.regionState(3), new byte[] {1}); // the new ID's tombstone
       before.put(Cf.DEFAULT, key("za"), new byte[] {1});
       before.put(Cf.DEFAULT, key("zx"), new byte[] {2});
       engine.write(before, true);

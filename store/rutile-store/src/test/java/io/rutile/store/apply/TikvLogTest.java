@@ -52,7 +52,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Entries written by TiKV have the same effect as in TiKV, or else pause apply without any effect.
+ * An entry written by TiKV either has the same effect as in TiKV, or pauses apply without changing
+ * anything.
  */
 class TikvLogTest {
   private static final long TABLE = 4;

@@ -8,7 +8,7 @@ import io.rutile.store.testing.SimClock;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The two ends of one store's support for another, with late and reordered heartbeats. */
+/** Both sides of one store's liveness support for another, with late and reordered heartbeats. */
 class SupportTest {
   private static final long MILLI = 1_000_000L;
   private static final long TIMEOUT = 1_000 * MILLI;

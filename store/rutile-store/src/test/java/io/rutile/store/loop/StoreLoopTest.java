@@ -60,7 +60,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a store loop on its own; the test plays or drives the log writer. */
+/**
+ * Tests a store loop in isolation. Each test either stands in for the log writer or runs one
+ * manually.
+ */
 class StoreLoopTest {
   private static final long STORE = 1;
   private static final Peer SELF = Peer.newBuilder().setId(10).setStoreId(STORE).build();
@@ -132,7 +135,10 @@ class StoreLoopTest {
     loop.turn();
   }
 
-  /** A heartbeat creates a peer, and a split replaces it before its write is reported durable. */
+  /**
+   * A heartbeat creates a peer, and a split replaces that peer before its log write is reported as
+   * durable.
+   */
   @Test
   void replacedPeersWriteDoesNotCountForItsSuccessor() {
     StoreLoop loop = loop();
@@ -161,8 +167,9 @@ class StoreLoopTest {
   }
 
   /**
-   * The new region's leader asks for a vote after the split is applied, but before the loop knows.
-   * Losing that request would leave the region leaderless for an election timeout.
+   * The new region's leader asks for a vote after the split is applied, but before the store loop
+   * learns of the split. Losing that request would leave the region leaderless for an election
+   * timeout.
    */
   @Test
   void voteRequestIsKeptUntilTheLoopSeesTheSplit() {
@@ -192,8 +199,8 @@ class StoreLoopTest {
   }
 
   /**
-   * A peer is removed after its split is applied, but before the loop knows. The new region keeps
-   * its data and its peer.
+   * A peer is removed after its split is applied, but before the store loop learns of the split.
+   * The new region keeps its data and its peer.
    */
   @Test
   void splitRegionOutlivesItsRemovedParent() {

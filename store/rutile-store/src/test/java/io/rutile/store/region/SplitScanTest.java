@@ -107,7 +107,8 @@ class SplitScanTest {
       put(Cf.DEFAULT, i, 1, i < 2_000 ? 10 : 100);
       put(Cf.WRITE, i, 2, 10);
     }
-    // Rows have 56 and 146 bytes: half of all 404,000 are reached 616 rows into the larger ones.
+    // The small rows have 56 bytes and the large ones 146. The midpoint of all 404,000 bytes lies
+    // 616 rows into the large ones.
     assertThat(split(true).getFirst()).isBetween(2_605, 2_625);
   }
 

@@ -130,7 +130,7 @@ class SnapshotFormatsTest {
     assertThat(files(received)).isEmpty();
   }
 
-  /** That release expects an SST for each listed CF, and fails on an empty one. */
+  /** Rutile's first release expects an SST for each listed CF, and fails on an empty one. */
   @Test
   void theLegacyFormatHasOnlyNonEmptySsts() throws Exception {
     Snapshot snapshot = build();

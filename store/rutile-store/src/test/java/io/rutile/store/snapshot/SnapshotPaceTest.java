@@ -12,7 +12,9 @@ class SnapshotPaceTest {
   private final ManualClock clock = new ManualClock(0);
   private final SnapshotPace pace = new SnapshotPace(clock);
 
-  /** The MiB per second of a builder that would manage 125 without a limit. */
+  /**
+   * Returns the rate, in MiB/s, of a snapshot builder that would reach 125 MiB/s without a limit.
+   */
   private long buildRate(long limit) {
     long end = clock.monotonicNanos() + 20_000_000_000L;
     while (clock.monotonicNanos() < end) {

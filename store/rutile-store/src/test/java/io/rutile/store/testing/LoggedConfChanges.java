@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks that a peer cannot restart two conf changes behind its own log, where its quorum might not
- * overlap the current one. The split brain itself would also need a matching partition.
+ * Checks that a peer cannot restart with a configuration that is two conf changes behind its own
+ * log, because that quorum might not overlap the current one. An actual split brain would also
+ * require a matching network partition.
  */
 final class LoggedConfChanges {
   private LoggedConfChanges() {}

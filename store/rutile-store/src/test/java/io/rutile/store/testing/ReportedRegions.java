@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest heartbeat of each region. As in PD, regions never overlap: the older of two was split
- * or merged, and is dropped. Thread-safe.
+ * The latest heartbeat of each region. As in PD, regions never overlap: if two do, the older one
+ * has been split or merged, and is dropped. Thread-safe.
  */
 final class ReportedRegions {
   private final Map<Long, RegionHeartbeatRequest> byId = new TreeMap<>();

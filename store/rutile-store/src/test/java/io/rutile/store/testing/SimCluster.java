@@ -46,7 +46,10 @@ public final class SimCluster implements AutoCloseable {
   /** The version that the stores report. */
   private static final String VERSION = "8.5.0";
 
-  /** The layer above one store, for one run of that store. */
+  /**
+   * The layer above one store, such as the transaction layer. A new instance is created each time
+   * the store starts.
+   */
   public interface Upper {
     /** No upper layer. */
     Upper NONE = new Upper() {};
@@ -96,7 +99,7 @@ public final class SimCluster implements AutoCloseable {
     Upper create(int index, Clock clock);
   }
 
-  /** One store and its disks, which outlive it. */
+  /** One store and its disks, which survive restarts. */
   private static final class Node {
     final DriftingClock clock;
     final SimDisk disk = new SimDisk();
@@ -156,7 +159,7 @@ public final class SimCluster implements AutoCloseable {
       });
     }
 
-    /** In true time. */
+    /** When this store next has work, in true time. */
     long nextTurnNanos() {
       StoreAssembly assembly = running;
       if (assembly == null || paused) {
@@ -302,7 +305,7 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).engine;
   }
 
-  /** The engine below the indexes, to be corrupted. */
+  /** The engine below the indexes, for tests that inject corruption. */
   public MemoryKvEngine data(int index) {
     return nodes.get(index).data;
   }
@@ -475,12 +478,15 @@ public final class SimCluster implements AutoCloseable {
     nodes.forEach(node -> node.watchMail(node.running.agents()));
   }
 
-  /** For tests that make replicas differ on purpose. */
+  /** Disables the check for diverged replicas, for tests that make replicas differ on purpose. */
   public void allowDifferentReplicas() {
     replicasMayDiffer = true;
   }
 
-  /** A store would quietly replace the replica, and so hide the bug that made it differ. */
+  /**
+   * Fails on any difference between replicas. A store would otherwise replace the replica silently,
+   * which would hide the bug that caused the difference.
+   */
   private void requireEqualReplicas(Node node) {
     StoreAssembly running = node.running;
     if (!replicasMayDiffer && running != null && running.store().quarantine().differences() > 0) {

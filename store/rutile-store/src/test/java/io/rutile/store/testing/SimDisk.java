@@ -9,7 +9,7 @@ public final class SimDisk implements DiskSpace {
   private volatile Usage usage = Usage.NORMAL;
   private volatile long availableBytes = CAPACITY / 2;
 
-  /** Sets what is available while the usage is normal. */
+  /** Sets the available space that is reported while the usage is normal. */
   public void setAvailable(long bytes) {
     availableBytes = bytes;
   }

@@ -153,7 +153,8 @@ public final class SimNetwork {
   }
 
   /**
-   * Sends anything over a link. It is delivered after a delay, or lost if the link is cut by then.
+   * Schedules an arbitrary delivery over a link. It runs after a delay, unless the link is cut by
+   * then.
    */
   public void fly(long from, long to, Runnable delivery, Runnable loss) {
     fly(from, to, 0, delivery, loss);

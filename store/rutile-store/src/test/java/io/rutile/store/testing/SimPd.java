@@ -107,7 +107,10 @@ public final class SimPd implements SimDriver {
     return replicationStates.get(storeId);
   }
 
-  /** Lookups by this ID fail, as between the first reports of a split's child and its parent. */
+  /**
+   * Makes lookups by this region ID fail, as they do between the first heartbeats of a split's
+   * child and its parent.
+   */
   public void missById(long regionId) {
     missedRegionId = regionId;
   }

@@ -110,7 +110,7 @@ class RaftFramesTest {
     };
   }
 
-  /** Found by fuzzing: a field that occurs again may set a value back to zero. */
+  /** Found by fuzzing: a second occurrence of a field may reset a value to zero. */
   @Test
   void aRepeatedFieldResetsValuesAsInProtobuf() throws Exception {
     for (int field : new int[] {2, 3, 4, 5, 9, 10}) {

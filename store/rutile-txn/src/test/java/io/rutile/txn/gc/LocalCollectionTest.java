@@ -223,7 +223,7 @@ class LocalCollectionTest {
     worker.close();
   }
 
-  /** The garbage never reaches the threshold before the forecast safe point. */
+  /** The garbage must never reach the threshold before the safe point that the survey forecast. */
   @Seeds(30)
   void theForecastOfASurveyIsNeverLate(long seed) {
     Random random = new Random(seed);
@@ -341,7 +341,8 @@ class LocalCollectionTest {
     answers.getLast().complete(SafePoints.ofCluster(50));
     assertThat(worker.collectedUpTo()).hasValue(50);
     timers.advanceNanos(GcSettings.defaults().pollInterval().toNanos());
-    worker.onForeignData(); // the new data may be collected beyond the safe point in flight
+    // The new data may have been collected beyond the safe point that is being fetched.
+    worker.onForeignData();
     answers.getLast().complete(SafePoints.ofCluster(60));
     assertThat(worker.collectedUpTo()).isEmpty();
     timers.advanceNanos(GcSettings.defaults().pollInterval().toNanos());

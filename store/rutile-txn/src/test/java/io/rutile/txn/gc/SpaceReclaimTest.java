@@ -119,7 +119,10 @@ class SpaceReclaimTest {
     awaitSpace(500, before / 5);
   }
 
-  /** 1.1 million dead values are reported while the worker cannot take any of them. */
+  /**
+   * The compaction reports 1.1 million dead values while the worker is too busy to process any of
+   * them.
+   */
   @Test
   @Tag("night")
   void aCompactionThatOverflowsTheQueueLeaksNothing() throws IOException {

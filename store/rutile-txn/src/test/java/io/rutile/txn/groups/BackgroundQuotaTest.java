@@ -22,7 +22,7 @@ class BackgroundQuotaTest {
   private final Queue<Runnable> admitted = new ArrayDeque<>();
   private final List<String> ran = new ArrayList<>();
 
-  /** A client that sends its next 5 ms request as soon as it has the answer. */
+  /** Simulates a client that sends its next 5 ms request as soon as it has the response. */
   private void request() {
     Runnable step = quota.metered(() -> work("request"));
     quota.admit(() ->

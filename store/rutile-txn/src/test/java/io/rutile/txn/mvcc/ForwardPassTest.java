@@ -55,7 +55,10 @@ class ForwardPassTest {
     }
   }
 
-  /** The engine's cursor hits its tombstone limit in a row that it reached by stepping. */
+  /**
+   * The engine's cursor hits its tombstone limit inside a row that it reached by stepping rather
+   * than seeking.
+   */
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void findsAValueBehindTombstones(boolean flushed, boolean lastRow, @TempDir Path directory) {
@@ -118,7 +121,7 @@ class ForwardPassTest {
     }
   }
 
-  /** Cursors end early among tombstones, and beneath staged records, anywhere in a row. */
+  /** A cursor can stop early anywhere in a row, among tombstones or beneath staged records. */
   @Seeds(3)
   void matchesAModelOfAgedRows(long seed, @TempDir Path directory) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -135,7 +138,7 @@ class ForwardPassTest {
         }
       }
       addVersions(engine, model, random);
-      engine.sync(); // Drains, so that only the later versions are staged.
+      engine.sync(); // Drains the staged records, so that only the later versions are staged.
       addVersions(engine, model, random);
 
       try (RegionSnapshot snapshot = snapshot(engine)) {
@@ -217,7 +220,10 @@ class ForwardPassTest {
         reader.newestChange(key, timestamp, timestamp));
   }
 
-  /** Runs of locked keys, of deleted locks and of keys without versions; a few long histories. */
+  /**
+   * Writes runs of locked keys, of deleted locks and of keys without versions, and a few keys with
+   * many versions.
+   */
   private static void fill(KvEngine engine, SplittableRandom random) {
     for (int key = 0; key < KEYS; key++) {
       try (WriteBatch batch = engine.newWriteBatch()) {

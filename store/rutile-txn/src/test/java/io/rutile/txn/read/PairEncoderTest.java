@@ -13,7 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PairEncoderTest {
-  /** Around the lengths at which a varint gets another byte, and beyond the largest chunk. */
+  /**
+   * Lengths near the points where a varint needs another byte, and one beyond the largest chunk.
+   */
   private static final int[] LENGTHS = {0, 1, 7, 8, 60, 124, 127, 128, 16_383, 16_384, 300_000};
 
   private final PairEncoder pairs =

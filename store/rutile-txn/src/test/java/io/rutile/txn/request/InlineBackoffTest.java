@@ -13,7 +13,10 @@ class InlineBackoffTest {
   private final long seed = FirstSeed.get();
   private final Random random = new Random(seed);
 
-  /** The share of requests that start inline when {@code missRate} of those are abandoned. */
+  /**
+   * Returns the fraction of requests that start inline, when {@code missRate} of the inline
+   * attempts are abandoned.
+   */
   private double shareTried(double missRate) {
     int tried = 0;
     for (int i = 0; i < REQUESTS; i++) {

@@ -121,7 +121,7 @@ class DeadRangesTest {
     assertThat(scanNow()).containsExactly(50);
   }
 
-  /** TiKV writes the hint "no earlier change" above a Delete too. */
+  /** TiKV also writes the last-change hint "no earlier change" in a record above a Delete. */
   @Test
   void aRowUnderAHintIsFoundByOlderReaders() {
     write(50, WriteType.PUT);

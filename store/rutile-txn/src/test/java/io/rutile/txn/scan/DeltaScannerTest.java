@@ -38,7 +38,7 @@ class DeltaScannerTest {
   private static final int KEYS = 12;
   private static final int LAST_TS = 1200;
 
-  /** A commit ts of 0 stands for a prewrite. */
+  /** A change that a scan returned. A commit ts of 0 means a prewrite. */
   private record Seen(int key, long commitTs, boolean put, int valueLength) {}
 
   private final List<Seen> prewrites = new ArrayList<>();
@@ -117,7 +117,10 @@ class DeltaScannerTest {
     }
   }
 
-  /** The scanner reads the engine itself, so deleted records vanish as they do in a compaction. */
+  /**
+   * The scanner reads the engine directly instead of a snapshot, so deleted records vanish as they
+   * would in a compaction.
+   */
   @Test
   void resumesAfterTheRestOfALongHistoryWasCollected() {
     int versions = 1000;

@@ -69,7 +69,10 @@ class BatchLanesTest {
     }
   }
 
-  /** Counts after a command that writes nothing has passed through the one scheduler thread. */
+  /**
+   * Returns the number of held proposals, after first passing a command that writes nothing through
+   * the single scheduler thread.
+   */
   private int proposals() {
     TxnHeartBeatRequest unknown =
         TxnHeartBeatRequest.newBuilder()

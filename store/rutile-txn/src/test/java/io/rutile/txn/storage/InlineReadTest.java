@@ -210,7 +210,10 @@ class InlineReadTest {
     assertThat(settle(waiting.getFirst()).getErrors(0).hasLocked()).isTrue();
   }
 
-  /** Stands in for the check for cancellation, which the executor makes while it runs a read. */
+  /**
+   * Replaces the cancellation check, which the executor calls during a read, so that each check
+   * takes a millisecond.
+   */
   private boolean spendAMillisecond() {
     clock.advanceNanos(1_000_000);
     return false;
@@ -244,12 +247,13 @@ class InlineReadTest {
 
     CompletableFuture<PrewriteResponse> response = submit(() -> storage.txn().prewrite(request));
     assertThat(response).isNotDone();
-    // A read checks the memory locks first, so it would report one that was left behind.
+    // A read checks the memory locks first, so it would report any memory lock that was left
+    // behind.
     CompletableFuture<GetResponse> read = submit(() -> get(CONTEXT, 0));
     pool.runAll();
     assertThat(await(read).hasError()).isFalse();
 
-    // It must commit above the read that saw no lock.
+    // The prewrite must commit above the read that saw no lock.
     assertThat(await(response).getMinCommitTs()).isGreaterThan(READ_TS);
   }
 

@@ -71,7 +71,7 @@ class RawScanTest extends RawKvCases {
     assertThat(refused.getFirst().getError().getAbort()).contains("Invalid KeyRanges");
   }
 
-  /** Clients send these if they repeat a range or have a stale end key for the region. */
+  /** Clients send such ranges if they repeat a range or have a stale end key for the region. */
   @Test
   void r6BatchScanOfRangesWithoutEnds() {
     put("a", "1");

@@ -72,7 +72,7 @@ class ReadPoolIsolationTest {
     }
   }
 
-  /** However many queries run, a get finds a thread. */
+  /** A get finds a free thread regardless of how many queries are running. */
   @Test
   void getsDoNotWaitForQueries() {
     CompletableFuture<GetResponse> end = new CompletableFuture<>();

@@ -70,7 +70,7 @@ class RepeatedLocksTest extends PessimisticLockFixture {
     assertThat(get(20).value()).asString().isEqualTo("old");
   }
 
-  /** TiKV writes the hint "no earlier change" above a Delete. */
+  /** TiKV writes the last-change hint "no earlier change" in a record above a Delete. */
   @Test
   void anUncheckedLockDoesNotInheritAbsenceFromANewerRecord() {
     write(1, 2, "k", "old");

@@ -23,7 +23,9 @@ class AppendAdmissionTest {
         .build();
   }
 
-  /** Lets 200 regions refill a full queue after each log write, and returns its size. */
+  /**
+   * Lets 200 regions refill a full queue after each log write, and returns the queue's final size.
+   */
   private long saturate(Message busy) {
     long queued = LIMIT;
     for (int write = 0; write < 20; write++) {

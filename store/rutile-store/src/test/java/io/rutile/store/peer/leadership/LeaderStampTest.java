@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 class LeaderStampTest {
   private static final long INCARNATION = 5;
 
-  /** Granted by this process, whose view shows no support. */
+  /**
+   * A support epoch that this process issued, but that its liveness view no longer shows as
+   * supported.
+   */
   private static final long WITHDRAWN = INCARNATION << 32 | 1;
 
   private final LeaderStamp stamp = new LeaderStamp();
