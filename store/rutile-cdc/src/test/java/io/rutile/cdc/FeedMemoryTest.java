@@ -119,7 +119,7 @@ class FeedMemoryTest {
   }
 
   @Test
-  void theClientThatDoesNotReadIsTheOneThatIsCongested() {
+  void onlyTheStalledClientGetsACongestedError() {
     Client healthy = cdc.subscribe(1).read();
     Client stalled = cdc.subscribe(1).read();
     for (int version = 1; version <= 100; version++) {
@@ -147,7 +147,7 @@ class FeedMemoryTest {
   }
 
   @Test
-  void stalledClientsLoseTheMemoryThatOthersWaitFor() {
+  void stalledClientIsEvictedWhenOthersWaitForMemory() {
     cdc.put("k", QUOTA, 2);
     Client stalled = cdc.subscribe(1);
     Client waiting = cdc.subscribe(1).read();

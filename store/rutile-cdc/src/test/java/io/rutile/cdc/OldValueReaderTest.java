@@ -64,7 +64,7 @@ class OldValueReaderTest {
 
   /** The delete has been collected, and only the GC fence on the value records it. */
   @Test
-  void aValueBehindAFenceIsGone() {
+  void valueIsInvisibleAtOrAfterItsGcFence() {
     MemoryKvEngine engine = new MemoryKvEngine();
     WriteBatch batch = engine.newWriteBatch();
     Write fenced = new Write(WriteType.PUT, 3, bytes("v"), true, 8L, LastChange.UNKNOWN, 0);

@@ -72,7 +72,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void aKeyThatARequestRepeatsIsCommittedOnce() {
+  void duplicateKeyInACommitIsSentOnce() {
     Client client = cdc.subscribe(1);
     cdc.apply(prewrite("k", 1, 5, 0), false);
     List<Modify> twice = new ArrayList<>(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[1])));
@@ -83,7 +83,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void ofTwoOnePhaseWritesToAKeyOnlyTheStoredOneIsSent() {
+  void duplicateKeyInAOnePhaseCommitSendsOnlyTheLastValue() {
     Client client = cdc.subscribe(1);
     List<Modify> twice = new ArrayList<>(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[1])));
     twice.addAll(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[2])));
@@ -192,7 +192,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void aScanThatGcOvertakesIsNeverInitialized() {
+  void scanFailsIfTheSafePointPassesItsCheckpoint() {
     for (int version = 1; version <= 100; version++) {
       cdc.put("k", 1000, 2L * version);
     }
@@ -216,7 +216,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void changesThatGcOvertakesAreNotResolved() {
+  void resolvedTsIsNotSentIfTheSafePointPassesPendingChanges() {
     Client client = cdc.subscribe(1).read();
     for (int version = 1; version <= 20; version++) {
       cdc.put("k", 1000, 2L * version);
@@ -230,7 +230,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void aWatchIsRefusedWhereNoTransactionCanCommit() {
+  void watchIsRejectedOnApiV1Ttl() {
     CdcFixture.Client client =
         new CdcFixture(1 << 20, 0, APIVersion.V1TTL).connect(Connection.Kind.WATCH);
     client.connection.request(CdcFixture.request(1, 0).build());

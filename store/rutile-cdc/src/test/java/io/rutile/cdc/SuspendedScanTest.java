@@ -35,7 +35,7 @@ class SuspendedScanTest {
   }
 
   @Test
-  void gcThatOvertakesASuspendedScanEndsTheSubscription() {
+  void subscriptionEndsIfTheSafePointPassesASuspendedScan() {
     CdcFixture cdc = new CdcFixture(SCARCE);
     write(cdc, new SplittableRandom(1), KvAPI.TiDB);
     Client client = cdc.subscribe(CHECKPOINT);

@@ -73,7 +73,7 @@ class WatchRoundsTest {
   }
 
   @Test
-  void aClientCanAskForTheCommitOfAnotherRegion() {
+  void clientCanRequestAResolvedTsForACommitInAnotherRegion() {
     cdc.onDemandTs = 40;
     ChangeDataRequest.Builder request = ChangeDataRequest.newBuilder().setRequestId(1);
     request.getNotifyTxnStatusBuilder().addTxnStatus(TxnStatus.newBuilder().setCommitTs(33));

@@ -71,7 +71,7 @@ class DuplicateScanTest {
   }
 
   @Test
-  void aCompactionBetweenBatchesHidesNoDuplicate() {
+  void compactionBetweenBatchesDoesNotHideDuplicates() {
     IntStream.rangeClosed(11, 20).forEach(ts -> commit('a', ts, WriteType.PUT));
     IntStream.of(11, 12).forEach(ts -> commit('b', ts, WriteType.PUT));
     // Compaction filters ignore snapshots, so each new cursor sees the data as it is after the

@@ -101,7 +101,7 @@ class StoredFilesTest {
 
   /** A ZIP file system has no hard links. */
   @Test
-  void filesAreCopiedWhereNoLinkCanBeMade() throws Exception {
+  void filesAreCopiedIfHardLinksAreUnsupported() throws Exception {
     try (FileSystem archive =
         FileSystems.newFileSystem(directory.resolve("a.zip"), Map.of("create", "true"))) {
       StoredFiles files = new StoredFiles(archive.getPath("/import"));
@@ -166,7 +166,7 @@ class StoredFilesTest {
   }
 
   @Test
-  void nothingOutsideOfTheFolderIsCleared() {
+  void clearRejectsPathsOutsideTheImportDirectory() {
     StoredFiles files = new StoredFiles(directory.resolve("import"));
     for (String prefix : List.of("", "..", "a/../../b", "/tmp")) {
       assertThatThrownBy(() -> files.folder().clear(prefix)).hasMessageContaining("InvalidSSTPath");

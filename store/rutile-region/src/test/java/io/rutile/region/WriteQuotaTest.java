@@ -32,7 +32,7 @@ class WriteQuotaTest {
   }
 
   @Test
-  void withoutALimitNothingWaits() {
+  void writesAreNotDelayedWithoutALimit() {
     write(1 << 20);
     write(1 << 20);
     assertThat(proposedMillis).containsExactly(0L, 0L);

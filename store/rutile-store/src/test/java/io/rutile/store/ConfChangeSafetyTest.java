@@ -57,7 +57,7 @@ class ConfChangeSafetyTest {
 
   @ParameterizedTest
   @EnumSource
-  void aVoterStaysIfAnotherHasJustFailed(Fault fault) {
+  void voterIsNotRemovedIfAnotherHasJustFailed(Fault fault) {
     Region before = region();
     switch (fault) {
       case CRASH -> cluster.crash(STAYING);
@@ -99,7 +99,7 @@ class ConfChangeSafetyTest {
   }
 
   @Test
-  void aSlowVoterStaysIfAnotherIsShortOfSpace() {
+  void slowVoterIsNotRemovedIfAnotherIsShortOfSpace() {
     cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
     cluster.pause(LEAVING);
 
@@ -111,7 +111,7 @@ class ConfChangeSafetyTest {
   }
 
   @Test
-  void aLateReplyDoesNotReviveAnOrder() {
+  void lateReplyDoesNotTriggerAnExpiredConfChange() {
     cluster.crash(STAYING);
     order(change(ConfChangeType.RemoveNode, LEAVING));
     cluster.runNanos(5 * SECOND);
@@ -191,7 +191,7 @@ class ConfChangeSafetyTest {
   }
 
   @Test
-  void aFollowerThatCrashesWhileCatchingUpOnAMoveIsNotElectedByTheOldMembers() {
+  void followerThatCrashesWhileCatchingUpIsNotElectedByTheOldConfiguration() {
     long regionId = region().getId();
     ReplicationTest.isolate(cluster, STAYING);
     int spare = addLearner();

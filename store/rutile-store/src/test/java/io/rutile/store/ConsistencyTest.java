@@ -73,7 +73,7 @@ class ConsistencyTest {
   }
 
   @Test
-  void aVerdictFollowsASplitAndOutlivesARestartButNotItsPeer() throws IOException {
+  void quarantineSurvivesSplitAndRestartButNotPeerRemoval() throws IOException {
     try (SimCluster cluster = replicated(77)) {
       corrupt(cluster, 2, "a", "wrong");
       var _ = check(cluster, "a");
@@ -104,7 +104,7 @@ class ConsistencyTest {
   }
 
   @Test
-  void aTransientDifferenceCostsNoReplica() {
+  void transientDifferenceIsNotReportedToPd() {
     try (SimCluster cluster = replicated(74)) {
       corrupt(cluster, 2, "a", "2");
       var _ = check(cluster, "a");
@@ -120,7 +120,7 @@ class ConsistencyTest {
   }
 
   @Test
-  void aStoreThatMissedARangeDestructionHasUntilTheNextGcRound() {
+  void missedRangeDestructionIsNotReportedBeforeTheNextGcRound() {
     try (SimCluster cluster = new SimCluster(76, 3, RaftstoreConfig.defaults(), directory)) {
       cluster.allowDifferentReplicas();
       new SimClient(cluster).put("a", "1");

@@ -82,7 +82,7 @@ class CorruptionTest {
   }
 
   @Test
-  void aCorruptReplicaThatMissedItsMergeLeavesWithTheTargetsReplica() {
+  void corruptReplicaThatMissedAMergeIsRemovedWithTheTargetReplica() {
     config = MergeTest.shortLog();
     start(3, true);
     corruptFile("za");
@@ -111,7 +111,7 @@ class CorruptionTest {
   }
 
   @Test
-  void aReadableReplicaInACorruptFileSendsTheSnapshotThatItsLeaderCannot() {
+  void readableQuarantinedReplicaSendsTheSnapshotWhenTheLeaderCannot() {
     lagBehindTwoCorruptStores("zh");
 
     assertThat(cluster.runUntil(() -> stored(2, "b99"), 60 * SECOND)).isTrue();
@@ -160,7 +160,7 @@ class CorruptionTest {
   }
 
   @Test
-  void theOnlyCopyIsKeptAndServesWhatItCanRead() {
+  void corruptSoleReplicaIsKeptAndServesReadableKeys() {
     start(1, false);
     corruptFile("za");
 
@@ -186,7 +186,7 @@ class CorruptionTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aRestartedStoreKnowsItsCorruptionBeforeItsFirstHeartbeat(boolean blob) {
+  void quarantineIsRestoredBeforeTheFirstHeartbeatAfterARestart(boolean blob) {
     startAndReport(blob);
     List<Long> before = reported();
 
@@ -205,7 +205,7 @@ class CorruptionTest {
   }
 
   @Test
-  void corruptMetadataAsksForARebuildOnlyOnceAllReplicasHaveLeft() {
+  void corruptMetadataTriggersARebuildOnlyAfterAllReplicasAreRemoved() {
     start(3, true);
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
     cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
@@ -223,7 +223,7 @@ class CorruptionTest {
   }
 
   @Test
-  void corruptMetadataAsksForNoRebuildWhileARecoveryNeedsTheRows() {
+  void corruptMetadataDoesNotTriggerARebuildDuringUnsafeRecovery() {
     start(3, true);
     cluster.pd().keepRemnants(true);
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
@@ -315,7 +315,7 @@ class CorruptionTest {
   }
 
   @Test
-  void corruptMetadataCostsNoReplicaWhileTheRebuildWouldBeRefused() {
+  void corruptMetadataDoesNotEvictReplicasWhileRebuildIsDisabled() {
     config = config.with("raftstore.rebuild-corrupt-store", false);
     start(3, true);
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
@@ -345,7 +345,7 @@ class CorruptionTest {
   }
 
   @Test
-  void aCorruptBlobCostsOnlyItsReplica() {
+  void corruptBlobQuarantinesOnlyItsOwnReplica() {
     start(3, true);
     cluster.data(BAD).corruptBlob(bytes("zh"));
 

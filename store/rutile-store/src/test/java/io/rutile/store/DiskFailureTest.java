@@ -131,7 +131,7 @@ class DiskFailureTest {
 
   @ParameterizedTest
   @CsvSource({"log, 1", "log, 0", "engine, 1"})
-  void aFullDiskRefusesWritesServesReadsAndLosesNothing(String where, int logWriters) {
+  void fullDiskRejectsWritesButServesReadsAndKeepsInFlightWrites(String where, int logWriters) {
     boolean inLog = where.equals("log");
     MemoryKvEngine engine = new MemoryKvEngine();
     MemoryRaftLog log = new MemoryRaftLog();

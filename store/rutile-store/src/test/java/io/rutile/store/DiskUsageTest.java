@@ -60,7 +60,7 @@ class DiskUsageTest {
   }
 
   @Test
-  void aFollowerThatIsShortOfSpaceKeepsNoLogForAStoreThatIsDown() {
+  void followerShortOfSpaceTruncatesItsLogDespiteADownStore() {
     SimClient[] client = new SimClient[1];
     try (SimCluster cluster = replicated(63, client)) {
       long region = ReplicationTest.where(cluster, "a").getRegion().getId();
@@ -84,7 +84,7 @@ class DiskUsageTest {
   }
 
   @Test
-  void aStoreThatWasShortOfSpaceKeepsItsPlaceInTheLogWhileItIsDown() {
+  void leaderKeepsTheLogForADownStoreThatWasShortOfSpace() {
     SimClient[] client = new SimClient[1];
     try (SimCluster cluster = replicated(64, client)) {
       long region = ReplicationTest.where(cluster, "a").getRegion().getId();

@@ -168,7 +168,7 @@ class DrAutoSyncTest {
   }
 
   @Test
-  void reportedIntegrityAlsoBindsTheNextLeader() {
+  void nextLeaderAlsoNeedsBothDataCentersAfterIntegrityIsReported() {
     try (SimCluster cluster = cluster(32)) {
       enter(cluster, DRAutoSyncState.SYNC_RECOVER, 11);
       awaitComplete(cluster, 11);

@@ -57,14 +57,14 @@ class EngineLossTest {
   }
 
   @Test
-  void aLogTruncatedBeyondTheEngineIsKept() {
+  void startupFailsAndKeepsALogTruncatedBeyondTheEngine() {
     List<Row> old = rows();
     truncateLog();
     refusedUntilRestored(old, "the engine expects entry 6");
   }
 
   @Test
-  void theLogOfARegionThatTheEngineLostIsKept() {
+  void startupFailsAndKeepsTheLogOfARegionThatTheEngineLost() {
     List<Row> old = rows();
     MergeTest.split(cluster, "a", "m");
     truncateLog();

@@ -74,7 +74,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aFollowersDeathWakesNoRegionAndItsReturnCatchesItUp() {
+  void followerCrashDoesNotWakeRegionsAndFollowerCatchesUpAfterRestart() {
     start(3, DEFAULTS);
     await(() -> hibernates(0) && hibernates(1) && hibernates(2), 60 * SECOND);
     long sent = cluster.network().sentCount();
@@ -93,7 +93,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aHibernatedRegionLeavesAHungStoreLoop() {
+  void hibernatedRegionFailsOverWhenTheLeadersStoreLoopHangs() {
     hibernate();
     cluster.latency(0).stall("store-loop");
     await(() -> leader() != 0, 12 * SECOND);
@@ -101,7 +101,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aHibernatedRegionLeavesAStoreWhoseRaftConnectionsBreak() {
+  void hibernatedRegionFailsOverWhenTheLeadersRaftConnectionsBreak() {
     hibernate();
     others(i -> {
       cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(i));
@@ -144,7 +144,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void oneBrokenLinkWakesNoRegion() {
+  void oneBrokenLinkDoesNotWakeRegions() {
     hibernate();
     long sent = cluster.network().sentCount();
     cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(2));
@@ -164,7 +164,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aLoneWriteCostsOneHeartbeatRoundAndAReadNothing() {
+  void singleWriteCostsOneHeartbeatRoundAndReadsSendNoMessages() {
     start(3, DEFAULTS);
     cluster.runNanos(20 * SECOND);
     long sent = cluster.network().sentCount();
@@ -179,7 +179,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aHibernatedLeaseEndsBeforeAFollowerThatDoubtsMayVote() {
+  void hibernatedLeaseExpiresBeforeSuspectingFollowersCanVote() {
     start(3, DEFAULTS);
     cluster.runNanos(60 * SECOND);
     assertThat(cluster.leased(0, region())).isTrue();
@@ -229,7 +229,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void anIdleRegionHibernatesAgainAfterAFollowersRestartAndCanPassToIt() {
+  void idleRegionHibernatesAndCanTransferLeadershipAfterFollowersRestart() {
     start(3, DEFAULTS);
     for (int follower = 1; follower <= 2; follower++) {
       cluster.store(0).onStoreUnreachable(cluster.storeId(follower));
@@ -286,7 +286,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void anIsolatedLeaderAnswersItsClientsInsteadOfHoldingThem() {
+  void isolatedLeaderFailsPendingRequestsPromptly() {
     start(3, DEFAULTS);
     RegionHeartbeatRequest old = where(cluster, "a");
     isolate(cluster, 0);
@@ -301,7 +301,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aPausedFollowerSuspectsNoOtherStore() {
+  void pausedFollowerDoesNotSuspectOtherStores() {
     start(3, DEFAULTS);
     long term = term();
     cluster.pause(2);
@@ -381,7 +381,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aLeaderThatLostItsQuorumLeadsAgainSoonAfterItIsBack() {
+  void regionElectsALeaderSoonAfterItsQuorumReturns() {
     start(3, DEFAULTS);
     cluster.crash(2);
     cluster.pause(1);
@@ -392,7 +392,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aRegionWithAReplicaWithoutLivenessKeepsRaftsTimers() {
+  void regionUsesRaftTimersIfOneStoreDisablesLiveness() {
     start(3, DEFAULTS);
     restart(2, DEFAULTS.with(TIMEOUT, "0s"));
     cluster.runNanos(11 * SECOND);
@@ -404,7 +404,7 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aRestartedVoterWaitsOutThePromisesThatItHasForgotten() {
+  void restartedVoterWithholdsVotesUntilItsEarlierSupportExpires() {
     start(3, DEFAULTS);
     restart(2, DEFAULTS);
     cluster.runNanos(3 * SECOND);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FlashbackMergeTest {
   @Test
-  void noRegionMergesIntoOneThatIsInFlashback(@TempDir Path directory) {
+  void mergeIntoARegionInFlashbackIsRejected(@TempDir Path directory) {
     try (SimCluster cluster = new SimCluster(7, 3, RaftstoreConfig.defaults(), directory)) {
       SimClient client = MergeTest.splitInTwo(cluster);
       setFlashback(cluster, "z", 100);

@@ -165,7 +165,7 @@ class IngestTest {
 
   /** The leader lost the file after checking for it. */
   @Test
-  void aLeaderWithoutTheFileHandsOver() {
+  void leaderWithoutTheFileTransfersLeadership() {
     try (SimCluster cluster = cluster(3)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -182,7 +182,7 @@ class IngestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"split", "source", "target"})
-  void aLeaderWithoutTheFileHandsOverDespiteAPendingRangeChange(String change) {
+  void leaderWithoutTheFileTransfersLeadershipDespiteAPendingRangeChange(String change) {
     try (SimCluster cluster = cluster(6)) {
       SimClient client = splitInTwo(cluster);
       RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
@@ -327,7 +327,7 @@ class IngestTest {
 
   /** An ingestion either survives a power cut or is replayed. */
   @Test
-  void aPowerCutLosesNothing() {
+  void acknowledgedIngestSurvivesAPowerCut() {
     try (SimCluster cluster = cluster(5)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");

@@ -55,7 +55,7 @@ class MergeRollbackTest {
   }
 
   @Test
-  void theProofOfFailureSurvivesARestart() {
+  void failedMergeIsRolledBackAfterARestart() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
       SimClient client = replicated(cluster);
       long source = failMerge(cluster, () -> {});
@@ -69,7 +69,7 @@ class MergeRollbackTest {
   }
 
   @Test
-  void theProofOfFailureOutlivesTheTarget() {
+  void failedMergeIsRolledBackAfterItsTargetIsMergedAway() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
       SimClient client = replicated(cluster);
       long source = failMerge(cluster, () -> MergeTest.merge(cluster, "z", "s"));
@@ -83,7 +83,7 @@ class MergeRollbackTest {
   }
 
   @Test
-  void aTargetThatIsAbsorbedAtTheExpectedEpochProvesTheFailure() {
+  void mergeIsRolledBackIfItsTargetIsMergedAwayAtTheExpectedEpoch() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
       SimClient client = replicated(cluster);
       MergeTest.split(cluster, "a", "m");

@@ -269,7 +269,7 @@ class MergeTest {
   }
 
   @Test
-  void aPeerThatMissedTheMergeCatchesUpByTheLog() {
+  void peerThatMissedTheMergeCatchesUpFromTheLog() {
     try (SimCluster cluster = cluster(63, RaftstoreConfig.defaults())) {
       SimClient client = splitInTwo(cluster);
       long gone = id(cluster, "a");

@@ -41,7 +41,7 @@ class MixedClusterSimTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void aRegionMovesThereAndBack(long seed) {
+  void regionMovesFromTikvToRutileAndBack(long seed) {
     try (SimCluster cluster = new SimCluster(seed, 3, RaftstoreConfig.defaults(), directory)) {
       cluster.behaveAsTikv(TIKV);
       SimClient client = new SimClient(cluster);

@@ -88,7 +88,7 @@ class PacedMovesTest {
   }
 
   @Test
-  void replacingADeadVoterLiftsTheBudget() {
+  void replacingADeadVoterDisablesPacing() {
     addVoter(2);
     cluster.crash(2);
     cluster.runNanos(5 * SimClient.SECOND);
@@ -99,7 +99,7 @@ class PacedMovesTest {
   }
 
   @Test
-  void addingAMissingReplicaLiftsTheBudget() {
+  void addingAMissingReplicaDisablesPacing() {
     addLearnerBehindOtherMoves();
 
     assertThat(isCopiedWithin(3, 3)).isTrue();

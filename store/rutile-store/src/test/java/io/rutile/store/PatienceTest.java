@@ -28,7 +28,7 @@ class PatienceTest extends LivenessScenario {
   }
 
   @Test
-  void aNearMissDelaysTheNextFailover() {
+  void recentShortStallsDelayTheNextFailover() {
     start(3, DEFAULTS);
     stall(0, 800 * MILLI);
     stall(0, 1_400 * MILLI);
@@ -76,7 +76,7 @@ class PatienceTest extends LivenessScenario {
   }
 
   @Test
-  void aStallWakesNoRegionOfAStoreThatIsAlreadyDown() {
+  void stallDoesNotWakeRegionsWithAPeerOnADownStore() {
     hibernate();
     cluster.crash(2);
     cluster.runNanos(FAILOVER_NANOS);

@@ -247,7 +247,7 @@ class ReplicationLimitsTest {
   }
 
   @Test
-  void heartbeatsDoNotPileUpBeforeAStuckLoop() {
+  void heartbeatsQueuedForAStuckLoopAreBounded() {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
             .with("raftstore.notify-capacity", 20)
@@ -273,7 +273,7 @@ class ReplicationLimitsTest {
   }
 
   @Test
-  void pagesFetchedForAFollowerDoNotPileUpBeforeASlowLoop() {
+  void fetchedEntriesQueuedForASlowLoopAreBounded() {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
             .with("raftstore.entry-cache-bytes", 4096)

@@ -45,7 +45,7 @@ class ReusedRegionIdTest {
   }
 
   @Test
-  void aFollowerThatAloneKnowsTheIdAppliesTheSplitAndKeepsTheData() {
+  void followerWithATombstoneForTheIdAppliesTheSplitAndKeepsTheData() {
     try (SimCluster cluster = cluster(3)) {
       new SimClient(cluster).put("n", "kept");
       ReplicationTest.replicate(cluster, "n");

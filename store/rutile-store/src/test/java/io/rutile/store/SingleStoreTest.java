@@ -49,7 +49,7 @@ class SingleStoreTest {
   }
 
   @Test
-  void aLeasedReadIsCompleteOnReturn() {
+  void leaseReadCompletesSynchronously() {
     try (SimCluster cluster = cluster(2)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -195,7 +195,7 @@ class SingleStoreTest {
   }
 
   @Test
-  void aLeadersFirstReportBeginsWithItsLeadership() {
+  void firstHeartbeatIntervalStartsWithTheLeadership() {
     try (SimCluster cluster = cluster(7)) {
       long startSeconds = cluster.clock().wallMillis() / 1000;
       assertThat(cluster.runUntil(() -> !cluster.pd().reports().isEmpty(), 60 * SimClient.SECOND))
@@ -206,7 +206,7 @@ class SingleStoreTest {
   }
 
   @Test
-  void anAlmostFullStoreReportsAtOnceWhatItRefuses() {
+  void almostFullStoreReportsItsConstraintsImmediately() {
     try (SimCluster cluster = cluster(8)) {
       new SimClient(cluster).put("a", "1");
       cluster.runNanos(SimClient.SECOND);

@@ -97,7 +97,7 @@ class SlowSplitTest {
   }
 
   @Test
-  void aMergedParentDoesNotTakeTheNewRegionsDataWithIt() {
+  void destroyingAMergedParentKeepsTheDataOfItsSplitRegion() {
     start(MergeTest.shortLog());
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
@@ -165,7 +165,7 @@ class SlowSplitTest {
   }
 
   @Test
-  void aMergeCompletesAlthoughTheSourceIsStuckBesideTheTargetsLeader() {
+  void mergeCompletesAlthoughTheSourceIsStuckOnTheTargetLeadersStore() {
     start(RaftstoreConfig.defaults().with("raftstore.apply-pool-size", 11));
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
@@ -240,7 +240,7 @@ class SlowSplitTest {
   }
 
   @Test
-  void anAbsorbedSourceDoesNotHideTheRegionAroundIt() {
+  void mergedSourceDoesNotHideTheEnclosingRegion() {
     start(
         RaftstoreConfig.defaults()
             .with("raftstore.store-pool-size", 9)
@@ -307,7 +307,7 @@ class SlowSplitTest {
   }
 
   @Test
-  void aSourceDestroyedAmidItsApplyResultsFreesItsRange() {
+  void sourceDestroyedWithPendingApplyResultsReleasesItsRange() {
     start(
         RaftstoreConfig.defaults()
             .with("raftstore.store-pool-size", 9)

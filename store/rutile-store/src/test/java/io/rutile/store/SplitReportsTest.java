@@ -16,7 +16,7 @@ class SplitReportsTest {
   private boolean hadHole;
 
   @Test
-  void everyKeyHasARegionAllTheTime() {
+  void pdSeesNoHoleInTheKeySpaceDuringASplit() {
     try (SimCluster cluster = new SimCluster(73, 3, RaftstoreConfig.defaults(), directory)) {
       new SimClient(cluster).put("a", "1");
       ReplicationTest.replicate(cluster, "a");

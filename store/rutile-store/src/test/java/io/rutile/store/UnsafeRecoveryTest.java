@@ -187,7 +187,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aPeerIsRankedByItsLogAndNotByTheTermThatItIsIn() {
+  void peerReportsItsLogTermRatherThanItsCurrentTerm() {
     try (SimCluster cluster = cluster(93, 4)) {
       long id = withLearner(cluster, new SimClient(cluster)).getId();
       long logTerm = status(cluster, 3, id).term();
@@ -218,7 +218,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void anEmptyDemotionLeavesTheJointStateThatARestartInterrupted() {
+  void emptyDemotionExitsAJointStateLeftByARestart() {
     try (SimCluster cluster = cluster(93, 4)) {
       SimClient client = new SimClient(cluster);
       Region region = withLearner(cluster, client);

@@ -42,7 +42,7 @@ class KeyRangesTest {
   }
 
   @Test
-  void coverageTakesEachKeyOnce() {
+  void coverageAcceptsEachKeyOnlyOnce() {
     Coverage coverage = new Coverage(List.of(span("b", "")));
     assertThat(coverage.cover(span("d", "f"))).isTrue();
     assertThat(coverage.cover(span("c", "e"))).isFalse();
@@ -67,7 +67,7 @@ class KeyRangesTest {
   }
 
   @Test
-  void aWalkWaitsForAHoleInTheRegionMap() {
+  void regionWalkRetriesWhenTheRegionMapHasAHole() {
     Iterator<List<RegionInfo>> answers =
         List.of(
                 List.of(region("", "c"), region("f", "")),

@@ -137,7 +137,7 @@ class LogChecksumTest {
   }
 
   @Test
-  void refusesToChooseBetweenTwoValuesOfACommit() {
+  void rejectsACommitWithTwoConflictingValues() {
     byte[] versioned = KeyCodec.encode(key(20), 299);
     List<LogFile> values =
         List.of(

@@ -116,7 +116,7 @@ class RestorePlanTest {
   }
 
   @Test
-  void rawBackupsGoOnlyWithDisjointRawBackups() {
+  void rawBackupCombinesOnlyWithDisjointRawBackups() {
     assertThat(plan(chain(raw("a", "b"), raw("b", ""))).fullBackups()).hasSize(2);
     assertRefused(chain(raw("a", "c"), raw("b", "")), Kind.INCOMPATIBLE, "overlap");
     assertRefused(chain(raw("a", "b"), txn(0, 10)), Kind.INCOMPATIBLE, "raw and transactional");

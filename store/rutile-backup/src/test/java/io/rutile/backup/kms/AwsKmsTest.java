@@ -41,7 +41,8 @@ class AwsKmsTest {
     "400, ThrottlingException, UNAVAILABLE",
     "500, KeyUnavailableException, UNAVAILABLE"
   })
-  void errorsAreNamedWithoutTheCredentials(int status, String code, Kind kind) throws IOException {
+  void errorsIncludeTheCodeButNotTheCredentials(int status, String code, Kind kind)
+      throws IOException {
     try (MockService service =
         new MockService(request -> {
           String echo = request.headers().getFirst("Authorization");
@@ -55,7 +56,7 @@ class AwsKmsTest {
   }
 
   @Test
-  void aSilentServiceIsUnavailableAtTheDeadline() throws IOException {
+  void unresponsiveServiceTimesOutAsUnavailable() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
       MasterKeySettings settings = settings("http://127.0.0.1:" + silent.getLocalPort());
       Kms kms = new CloudKms(settings, new AwsKms(settings), Duration.ofSeconds(1));
@@ -66,7 +67,7 @@ class AwsKmsTest {
 
   @ParameterizedTest
   @CsvSource({"IncorrectKeyException", "AccessDeniedException"})
-  void anAliasOpensWhatItsFormerKeySealed(String code) throws IOException {
+  void repointedAliasStillUnwrapsOldDataKeys(String code) throws IOException {
     wrongKeyCode = code;
     try (MockService service = new MockService(this::answer)) {
       Kms kms = new CloudKms(settings(service.url()));

@@ -73,7 +73,7 @@ class AzureKmsTest {
   }
 
   @Test
-  void aRotationInTheVaultDoesNotLockTheKey() {
+  void dataKeyStillUnwrapsAfterVaultKeyRotation() {
     Kms.GeneratedKey key = kms("a", WITH_SECRET).generate();
     latestVersion = "v2";
 
@@ -82,7 +82,7 @@ class AzureKmsTest {
   }
 
   @Test
-  void outagesAndBadCredentialsAreNotAWrongKey() {
+  void outagesAndBadCredentialsAreNotReportedAsWrongKey() {
     assertFails(Kind.MISCONFIGURED, kms("a", principal(SECRET + "-wrong", "", "", ""))::generate)
         .hasMessageContaining("AADSTS7000215");
     vaultDown = true;

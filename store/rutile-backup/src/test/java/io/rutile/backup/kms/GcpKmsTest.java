@@ -78,7 +78,7 @@ class GcpKmsTest {
   }
 
   @Test
-  void throttlingIsRetriedAndThenAnOutage() {
+  void throttlingIsRetriedThenReportedAsUnavailable() {
     throttled.set(2);
     assertThat(kms("a").generate().plaintext()).hasSize(32);
 
@@ -94,7 +94,7 @@ class GcpKmsTest {
   }
 
   @Test
-  void badCredentialsAreNotAWrongKey() throws IOException {
+  void badCredentialsAreReportedAsMisconfiguration() throws IOException {
     accountDisabled = true;
     assertFails(Kind.MISCONFIGURED, kms("a")::generate).hasMessageContaining("invalid_grant");
 

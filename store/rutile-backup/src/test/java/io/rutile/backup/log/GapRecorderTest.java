@@ -50,7 +50,7 @@ class GapRecorderTest {
   }
 
   @Test
-  void storeThatCrashesDuringAnIngestLeavesAGapThatEnds() {
+  void gapLeftByACrashDuringIngestEventuallyEnds() {
     assertThat(begin()).isNotDone();
     long soon = store.round();
     assertThat(store.archive().gaps(store.startTs, soon)).hasSize(1);
@@ -76,7 +76,7 @@ class GapRecorderTest {
   }
 
   @Test
-  void taskThatStartsDuringAnIngestHearsOfIt() {
+  void taskStartedDuringAnIngestRecordsTheGap() {
     store.admin.stop();
     CompletableFuture<String> result = begin();
     assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
@@ -118,7 +118,7 @@ class GapRecorderTest {
   }
 
   @Test
-  void deletionReachesBackToTheCheckpointOnlyIfUnflushedChangesHadToBeScanned() {
+  void deletionGapStartsAtCheckpointOnlyIfUnflushedChangesWereRescanned() {
     long checkpoint = store.round();
     store.put("a");
     long before = store.timestamp();
@@ -153,7 +153,7 @@ class GapRecorderTest {
   }
 
   @Test
-  void deletionReachesBackToAPrewriteInFlight() {
+  void deletionGapCoversAnInFlightPrewrite() {
     long start = store.timestamp();
     store.pass(Duration.ofSeconds(1));
     try (Guard prewrite = concurrency.lockKey(LogFixture.encode("a"))) {
@@ -220,7 +220,7 @@ class GapRecorderTest {
   }
 
   @Test
-  void recordsAreInTheFormOfEarlierReleases() {
+  void recordFormatIsCompatibleWithEarlierReleases() {
     String old =
         """
         [{"id":5,"kind":"DELETE_RANGE","beginTs":3,"endTs":7,"finished":true,"startKey":"61","endKey":""}]\

@@ -79,7 +79,7 @@ class LogCipherTest {
   }
 
   @Test
-  void aMasterKeyOpensWhatItSealed() throws IOException {
+  void onlyTheSealingMasterKeyDecryptsAFile() throws IOException {
     MasterKey right = inAFile("11".repeat(32));
     MasterKey wrong = inAFile("22".repeat(32));
 

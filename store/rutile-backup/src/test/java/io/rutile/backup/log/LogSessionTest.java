@@ -74,7 +74,7 @@ class LogSessionTest {
   }
 
   @Test
-  void scanCancelledByWritesDuringASlowUploadDoesNotCount() {
+  void scanCancelledDuringASlowUploadDoesNotAdvanceTheCheckpoint() {
     write(40);
     store.whileScanWaits =
         () -> {
@@ -131,7 +131,7 @@ class LogSessionTest {
   }
 
   @Test
-  void regionThatMissedAFlushDoesNotWaitForTheNext() {
+  void regionThatMissedAFlushTriggersAnEarlyFlush() {
     store.round();
     store.reelect();
     store.flush();
@@ -240,7 +240,7 @@ class LogSessionTest {
   }
 
   @Test
-  void entryOfSeveralTransactionsLeavesOutOnlyPipelinedValues() {
+  void entryWithSeveralTransactionsSkipsOnlyPipelinedValues() {
     store.round();
     List<Modify.Put> puts = new ArrayList<>();
     for (int generation = 0; generation < 2; generation++) {
@@ -430,7 +430,7 @@ class LogSessionTest {
   }
 
   @Test
-  void advancerOfAStoppedTaskPublishesNothing() {
+  void advancerDoesNotPublishAfterTheTaskStops() {
     long end = store.round();
     store.resolve();
     store.flush();
@@ -441,7 +441,7 @@ class LogSessionTest {
   }
 
   @Test
-  void slowAdvancerLowersNoCheckpoint() {
+  void slowAdvancerDoesNotLowerTheCheckpoint() {
     store.round();
     LogTask stale = store.task();
     long newest = store.round();
@@ -470,7 +470,7 @@ class LogSessionTest {
   }
 
   @Test
-  void liveTransactionIsNamedAndAbandonedOneIsResolved() {
+  void liveTransactionIsReportedAndAbandonedOneIsResolved() {
     store.round();
     long start = store.prewrite("locked", new byte[300], 0);
     store.pass(Duration.ofMinutes(1));
@@ -558,7 +558,7 @@ class LogSessionTest {
   }
 
   @Test
-  void emptyMountPointIsNotTakenForTheLog() {
+  void doesNotWriteToAnEmptyMountPoint() {
     store.round();
     Map<String, byte[]> volume = Map.copyOf(store.storage.objects);
     store.storage.objects.clear();

@@ -118,7 +118,7 @@ class AzureContractTest extends RemoteStorageContract {
   }
 
   @Test
-  void anAccountKeySignsUploadsToATier() throws Exception {
+  void uploadsWithAnAccountKeyUseTheAccessTier() throws Exception {
     try (ObjectStorage cool =
         Storages.open(at("backups/cool", "access-tier=cool&account-key=" + KEY))) {
       cool.write("a b+é", new byte[1]);
@@ -142,7 +142,7 @@ class AzureContractTest extends RemoteStorageContract {
   }
 
   @Test
-  void aMissingContainerIsNotAMissingBlob() {
+  void missingContainerIsNotReportedAsMissingBlob() {
     try (ObjectStorage missing = Storages.open(missingBackend())) {
       assertThatThrownBy(() -> missing.exists("meta")).hasMessageContaining("ContainerNotFound");
     }

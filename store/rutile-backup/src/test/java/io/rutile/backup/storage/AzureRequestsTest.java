@@ -120,7 +120,7 @@ class AzureRequestsTest {
     "https://backups.example.test, https://backups.example.test/backups/",
     "http://azurite.test:10000/tester/, http://azurite.test:10000/tester/backups/",
   })
-  void theContainerFollowsTheEndpoint(String endpoint, String expected) {
+  void containerNameIsAppendedToTheEndpoint(String endpoint, String expected) {
     try (ObjectStorage storage = open("&account-key=a2V5&endpoint=" + endpoint, Map.of())) {
       storage.write("meta", new byte[1]);
     }

@@ -94,7 +94,7 @@ class GcsContractTest extends RemoteStorageContract {
   }
 
   @Test
-  void optionsApplyToUploadsWhichMayBeAnonymous() throws Exception {
+  void anonymousUploadAppliesStorageClassAndAcl() throws Exception {
     String options = "storage-class=COLDLINE&predefined-acl=projectPrivate";
     try (ObjectStorage cold = Storages.open(at("backups", options))) {
       cold.write("cold", new byte[1]);
@@ -106,14 +106,14 @@ class GcsContractTest extends RemoteStorageContract {
   }
 
   @Test
-  void anUploadWithAnotherChecksumIsRepeated() {
+  void uploadIsRetriedOnChecksumMismatch() {
     proxy.inject(0, 1, new Fault.Answer(200, JSON, "{\"crc32c\": \"AAAAAA==\"}"));
     storage.write("meta", new byte[] {1});
     assertThat(storage.read("meta")).containsExactly(1);
   }
 
   @Test
-  void aWholeObjectIsNotTakenForARange() {
+  void rangeReadFailsIfTheServerIgnoresTheRange() {
     proxy.inject(0, 1, new Fault.Answer(200, "", "whole"));
     assertThatThrownBy(() -> storage.read("log", 2, 2)).hasMessageContaining("ignored the range");
   }

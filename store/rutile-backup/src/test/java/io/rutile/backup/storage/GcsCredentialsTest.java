@@ -68,7 +68,7 @@ class GcsCredentialsTest {
   }
 
   @Test
-  void aRefusedKeyIsDeniedWithoutItsAssertion() throws Exception {
+  void rejectedKeyErrorDoesNotLeakTheAssertion() throws Exception {
     GcsCredentials credentials = credentials(service.serviceAccount());
     service.refuse();
     Throwable failure = catchThrowable(() -> credentials.authorization(false));

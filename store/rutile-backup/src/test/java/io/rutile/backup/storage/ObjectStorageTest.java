@@ -125,7 +125,7 @@ class ObjectStorageTest {
   }
 
   @Test
-  void aVanishedRootIsNeitherEmptyNorCreatedAgain() throws Exception {
+  void deletedRootFailsOperationsAndIsNotRecreated() throws Exception {
     try (ObjectStorage storage = Storages.open(folder())) {
       Files.delete(directory.resolve("folder"));
       assertThatThrownBy(() -> storage.write("a/b", new byte[1])).hasMessageContaining("NotFound");

@@ -87,7 +87,7 @@ class StorageUrlTest {
   }
 
   @Test
-  void takesWhatIsMissingFromTheEnvironment() {
+  void missingOptionsComeFromTheEnvironment() {
     Map<String, String> environment =
         Map.of("AWS_ACCESS_KEY_ID", "a", "AWS_SECRET_ACCESS_KEY", "s", "AWS_REGION", "r");
     S3 s3 = StorageUrl.parse("s3://b", environment).getS3();

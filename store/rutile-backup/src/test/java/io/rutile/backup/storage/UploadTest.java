@@ -101,7 +101,7 @@ class UploadTest {
   }
 
   @Test
-  void objectLockNeedsNoOption() throws IOException {
+  void uploadsSendContentMd5ForObjectLock() throws IOException {
     HttpHandler bucket =
         exchange -> {
           if ("k7iFrf4NoInN9jSQT9WfcQ=="
@@ -119,7 +119,7 @@ class UploadTest {
 
   @ParameterizedTest
   @ValueSource(strings = {S3, "gcs://backups?"})
-  void aStalledUploadEnds(String url) throws IOException {
+  void stalledUploadFailsWithARetryableError(String url) throws IOException {
     HttpHandler neverReads =
         exchange -> {
           if (exchange.getRequestMethod().equals("GET")) {

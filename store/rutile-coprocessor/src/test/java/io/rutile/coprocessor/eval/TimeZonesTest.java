@@ -20,7 +20,7 @@ class TimeZonesTest {
     "GMT+0, 2024-07-01T00:00:00Z, 0",
     "GMT-0, 2024-07-01T00:00:00Z, 0"
   })
-  void knowsTheNamesThatJavaLeavesOut(String name, Instant time, int hours) {
+  void supportsZoneNamesThatJavaOmits(String name, Instant time, int hours) {
     assertThat(TimeZones.of(name, 0).offsetAt(time.getEpochSecond())).isEqualTo(hours * 3600);
   }
 

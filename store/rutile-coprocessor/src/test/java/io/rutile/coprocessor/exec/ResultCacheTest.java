@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Tests which results TiDB may cache, beyond the plans of {@link RandomPlansTest}. */
 class ResultCacheTest {
   @Test
-  void onlyResultsThatDependOnNothingButTheRowsAreReused() {
+  void onlyDeterministicResultsAreCached() {
     assertThat(isReused(ScalarFuncSig.PI, MysqlType.DOUBLE)).isTrue();
     assertThat(isReused(ScalarFuncSig.Rand, MysqlType.DOUBLE)).isFalse();
     assertThat(isReused(ScalarFuncSig.UUID, MysqlType.VARCHAR)).isFalse();

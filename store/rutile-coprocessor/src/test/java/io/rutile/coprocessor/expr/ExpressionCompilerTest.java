@@ -23,7 +23,7 @@ class ExpressionCompilerTest {
 
   /** Functions such as LOWER depend on the character set, and a scan does not specify it. */
   @Test
-  void aColumnHasTheCharacterSetThatTheExpressionNames() {
+  void columnTakesItsCharacterSetFromTheExpression() {
     io.rutile.proto.tipb.FieldType named =
         io.rutile.proto.tipb.FieldType.newBuilder()
             .setTp(MysqlType.VARCHAR)

@@ -38,7 +38,7 @@ class TidbAgreementTest {
   }
 
   @Test
-  void aSkippedTimeWithAFractionHasUnixTimeZero() {
+  void fractionalTimeInADstGapHasUnixTimestampZero() {
     assertThat(unixSeconds("2024-03-31 02:15:00.25")).isZero();
     assertThat(unixSeconds("2024-03-31 03:15:00.25")).isEqualTo(1_711_847_700);
   }

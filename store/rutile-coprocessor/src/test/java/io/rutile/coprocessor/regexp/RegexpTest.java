@@ -34,7 +34,7 @@ class RegexpTest {
 
   /** A regexp switches from the NFA to an automaton after enough searches. */
   @Test
-  void anAutomatonAgreesWithTheSearch() throws Exception {
+  void dfaAgreesWithNfa() throws Exception {
     long seed = FirstSeed.get();
     Random random = new Random(seed);
     List<String> pieces =

@@ -34,7 +34,7 @@ class PlanCacheTest {
   }
 
   @Test
-  void aPlanIsShortWhileItsLastRunWas() {
+  void planIsShortOnlyIfItsLastRunWasShort() {
     Plan plan = selection(ScalarFuncSig.PlusInt);
     assertThat(plan.isShort()).isFalse();
     plan.onRun(100, 20_000);

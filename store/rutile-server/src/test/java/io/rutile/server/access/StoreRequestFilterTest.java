@@ -108,7 +108,7 @@ class StoreRequestFilterTest {
   }
 
   @Test
-  void aReaderDoesNotWrite() {
+  void readOnlyTenantCannotWrite() {
     assertRefused(
         "reader", RawPutRequest.newBuilder().setKey(key("c/1")).build(), "may not write key");
   }
@@ -120,7 +120,7 @@ class StoreRequestFilterTest {
   }
 
   @Test
-  void aTenantsClaimsAboutTransactionsAreDropped() {
+  void txnStatusBroadcastsFromATenantAreDropped() {
     BroadcastTxnStatusRequest.Builder hint = BroadcastTxnStatusRequest.newBuilder();
     hint.addTxnStatusBuilder().setStartTs(1).setCommitTs(2);
     assertThat(confine("writer", hint.build()).getTxnStatusList()).isEmpty();
@@ -145,7 +145,7 @@ class StoreRequestFilterTest {
   }
 
   @Test
-  void aReaderAbortsNoYoungTransactionOnKeysThatItCannotRead() {
+  void readerCannotAbortARecentTransactionOnUnreadableKeys() {
     long young = TimeStamp.compose(TSO_MILLIS - 1_000, 0);
     long expired = TimeStamp.compose(TSO_MILLIS - 3_000, 0);
     var secondaries = CheckSecondaryLocksRequest.newBuilder().addKeys(key("d/1"));
@@ -163,7 +163,7 @@ class StoreRequestFilterTest {
   }
 
   @Test
-  void aReaderPushesNoLockIntoTheFuture() {
+  void readerCannotPushMinCommitTsIntoTheFuture() {
     long present = TimeStamp.compose(TSO_MILLIS + 100, 0);
     long future = TimeStamp.compose(TSO_MILLIS + 50_000, 0);
     var status = CheckTxnStatusRequest.newBuilder().setPrimaryKey(key("d/1"));

@@ -68,7 +68,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void everythingIsSetOnceItIsLoaded() {
+  void loadedConfigHasNoNullValues() {
     TikvConfig config = TikvConfig.load(null, Map.of(), Machine.here());
     assertThat(mapper.values(config)).doesNotContainValue(null);
   }
@@ -352,7 +352,7 @@ class TikvConfigTest {
 
   @ParameterizedTest
   @CsvSource({"server.grpc-raft-conn-num", "gc.num-threads"})
-  void aFormerlyIgnoredKeyIsRefusedOutOfRangeExceptInAFile(String key) {
+  void outOfRangeValueOfAFormerlyIgnoredKeyOnlyWarnsInAFile(String key) {
     String expected = "expected an integer from 1 to 64";
     for (String value : List.of("-1", "0", "65", "5000000000")) {
       List<String> warnings = new ArrayList<>();

@@ -90,7 +90,7 @@ class GatewayTest {
   }
 
   @Test
-  void serversHaveTheAddressThatTheClientDialed() {
+  void pdAndStoreAddressesAreRewrittenToTheDialedAddress() {
     var stub = PDGrpc.newBlockingStub(channel);
     GetMembersResponse members = stub.getMembers(GetMembersRequest.getDefaultInstance());
     assertThat(members.getMembersList()).containsExactly(members.getLeader());
@@ -127,7 +127,7 @@ class GatewayTest {
   }
 
   @Test
-  void aStoresDeathLeavesItsWritesUnknownAndTheStreamOpen() {
+  void storeCrashLeavesWritesUndeterminedAndTheStreamOpen() {
     first.answers = false;
     Batches batches = new Batches();
     batches.send(put(1));
@@ -229,14 +229,14 @@ class GatewayTest {
   }
 
   @Test
-  void anOversizedResponseNamesTheRemedy() {
+  void oversizedResponseErrorSuggestsALargerHeap() {
     first.signed = RawPutResponse.newBuilder().setError("x".repeat(32 << 20)).build();
     assertThat(catchThrowable(() -> tikv().rawPut(put(1))))
         .hasMessageContainingAll("OUT_OF_RANGE", "RUTILE_HEAP");
   }
 
   @Test
-  void oneStoresRefusalDoesNotCoverAnothersWrites() {
+  void denialByOneStoreLeavesWritesToOthersUndetermined() {
     first.answers = false;
     second.refusal = Status.PERMISSION_DENIED;
     Batches batches = new Batches();

@@ -20,7 +20,7 @@ class ClusterApiVersionTest {
   }
 
   @Test
-  void aNewStoreDoesNotDecideForStoresOfAnEarlierRelease() {
+  void newStoreCannotOverrideTheApiVersionOfOlderStores() {
     assertThatThrownBy(() ->
             ClusterApiVersion.check(pd, APIVersion.V1, false, () -> Optional.of(APIVersion.V2)))
         .hasMessageContaining("cluster has storage.api-version = 2");

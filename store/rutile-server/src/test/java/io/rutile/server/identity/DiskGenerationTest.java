@@ -47,7 +47,7 @@ class DiskGenerationTest {
       };
 
   @Test
-  void anOldImageIsRefusedAndChangesNothing() throws IOException {
+  void oldDiskImageIsRejectedWithoutUpdatingPd() throws IOException {
     DiskGeneration running = start(original, "a");
     takeImage();
     running.advance(true);
@@ -103,7 +103,7 @@ class DiskGenerationTest {
   }
 
   @Test
-  void neitherARestartNorAMoveAfterACleanStopWaits() throws IOException {
+  void startDoesNotWaitAfterARestartOrACleanMove() throws IOException {
     start(original, "a");
     start(original, "a").advance(false);
     start(original, "b");

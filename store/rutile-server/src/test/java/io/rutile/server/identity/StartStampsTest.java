@@ -49,7 +49,7 @@ class StartStampsTest {
   }
 
   @Test
-  void aCorruptStampProvesNothingAndIsReplaced() throws IOException {
+  void corruptStampIsIgnoredAndReplaced() throws IOException {
     stamps(log).advance();
     Files.write(log.resolve(StartStamps.NAME), new byte[40]);
     assertThat(stamps(log).check()).isFalse();

@@ -79,7 +79,7 @@ class JoinCheckTest {
   }
 
   @Test
-  void incompatibleSettingsAreNamed() {
+  void incompatibleSettingsAreReported() {
     page = PLAIN.replace("plaintext", "aes128-ctr");
     assertThat(obstacles(APIVersion.V1))
         .containsExactly(
@@ -157,7 +157,7 @@ class JoinCheckTest {
 
   /** PD asks to be upgraded when the cluster version exceeds its own. */
   @Test
-  void aStoreDoesNotRaiseTheClusterAbovePd() {
+  void storeDoesNotRaiseTheClusterVersionAbovePds() {
     ReleaseVersion pd = ReleaseVersion.parse("v7.5.4");
     assertThat(new JoinCheck(List.of(), null).versionToReport(pd)).isEqualTo("7.5.4");
     assertThat(new JoinCheck(List.of(rutile("6.5.5")), null).versionToReport(pd))

@@ -21,7 +21,7 @@ class ClusterClockTest {
 
   @ParameterizedTest
   @CsvSource({"2, 0", "-2, 0", "0, 2", "0, -2"})
-  void oneWrongClockExpiresNothingEarly(int storeDays, int pdDays) {
+  void oneSkewedClockDoesNotExpireKeysEarly(int storeDays, int pdDays) {
     local.jumpWallMillis(storeDays * DAY);
     clock.onPdTime(NOW + pdDays * DAY);
 

@@ -255,7 +255,7 @@ class BackupTest {
   }
 
   @Test
-  void anIncrementalBackupHasWhatChanged() throws Exception {
+  void incrementalBackupContainsOnlyChanges() throws Exception {
     put("i1", "1");
     put("i2", "2");
     put("i3", "3");
@@ -274,7 +274,7 @@ class BackupTest {
   }
 
   @Test
-  void anEmptyRangeIsAnsweredToo() throws Exception {
+  void emptyRangeGetsAResponseWithoutFiles() throws Exception {
     List<BackupResponse> responses =
         backUpAll(
             request("", "", stores.pd.timestamp(), "empty")
@@ -440,7 +440,7 @@ class BackupTest {
   }
 
   @Test
-  void aRawBackupContinuesInFurtherFiles() throws Exception {
+  void largeRawBackupIsSplitIntoSeveralFiles() throws Exception {
     long expected = 0;
     for (int i = 0; i < 12; i++) {
       String key = "\3raw" + i;

@@ -164,7 +164,7 @@ class ChangeFeedTest {
   }
 
   @Test
-  void anUnknownFeatureIsNamed() {
+  void unknownFeatureIsRejectedByName() {
     Metadata headers = new Metadata();
     headers.put(
         Metadata.Key.of("features", Metadata.ASCII_STRING_MARSHALLER), "stream-multiplexing, x");
@@ -342,7 +342,7 @@ class ChangeFeedTest {
   /** TiCDC subscribes with such a checkpoint when the safe point has reached its GC barrier. */
   @Test
   @Tag("night")
-  void aCheckpointJustBelowTheSafePointLosesNothing(@TempDir Path own) throws Exception {
+  void checkpointJustBelowTheSafePointReceivesAllChanges(@TempDir Path own) throws Exception {
     Map<String, String> eagerGc =
         Map.of(
             "gc.enable-compaction-filter", "false",
@@ -385,7 +385,7 @@ class ChangeFeedTest {
   }
 
   @Test
-  void aSplitNamesTheNewRegions() {
+  void splitSendsEpochNotMatchWithTheNewRegions() {
     Region region = region("x");
     try (FeedReader reader = new FeedReader(stores.channel(leader("x")))) {
       reader.follow(1, region, 1);

@@ -140,7 +140,7 @@ class ClientTransactionTest {
   }
 
   @Test
-  void anEndedTransactionStillReadsButNotItsDiscardedWrites() {
+  void endedTransactionCanReadButDoesNotSeeRolledBackWrites() {
     Transaction rolledBack = client.begin(TxnOptions.DEFAULT);
     rolledBack.put(left, right);
     rolledBack.rollback();
@@ -218,7 +218,7 @@ class ClientTransactionTest {
   }
 
   @Test
-  void anInsertCountsOwnWrites() {
+  void insertChecksExistenceAgainstOwnWrites() {
     commit(txn -> txn.put(left, bytes("old")));
     commit(txn -> {
       txn.delete(left);

@@ -64,7 +64,7 @@ class DeadlockAcrossStoresTest {
   }
 
   @Test
-  void aCycleOverTwoStoresIsRefusedWithItsWaitChainWhereverTheDetectorIs() throws Exception {
+  void crossStoreDeadlockIsReportedWithItsWaitChainByEitherDetector() throws Exception {
     List<Long> ids = stores.nodes().stream().map(StoreNode::storeId).toList();
     lead(LOW, ids.get(0));
     lead(HIGH, ids.get(1));

@@ -105,7 +105,7 @@ class FileEncryptionTest {
   }
 
   @Test
-  void filesAreConvertedBehindLinksAndOtherFilesAreLeftAlone() throws IOException {
+  void conversionFollowsSymlinksAndSkipsForeignFiles() throws IOException {
     TikvConfig encrypted = config(encryption("ab"));
     Files.createDirectories(directory.resolve("store"));
     for (Path link :

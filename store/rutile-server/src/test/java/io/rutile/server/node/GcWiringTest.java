@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class GcWiringTest {
   @Test
-  void aKeyspaceIsHeldByItsOwnBarriersAndByTheClusters() {
+  void keyspaceSafePointRespectsKeyspaceAndClusterBarriers() {
     GetAllKeyspacesGCStatesResponse.Builder states =
         GetAllKeyspacesGCStatesResponse.newBuilder()
             .addGcStates(keyspace(1, 10))

@@ -339,7 +339,7 @@ class ImportTest {
 
   /** BR's PITR restores the schema in this way, writing MVCC records directly. */
   @Test
-  void versionsCanBeWrittenRaw() {
+  void mvccRecordsCanBeWrittenThroughRawKv() {
     long ts = stores.pd.timestamp();
     Context leader = stores.leader(encoded("m_1")).build();
     byte[] versioned = KeyCodec.encode("m_1".getBytes(StandardCharsets.UTF_8), ts);
@@ -457,7 +457,7 @@ class ImportTest {
   }
 
   @Test
-  void badStreamsLeaveNothing() throws Exception {
+  void rejectedWriteStreamsLeaveNoTemporaryFiles() throws Exception {
     SSTMeta meta = meta("x", "x");
     RegionEpoch epoch = meta.getRegionEpoch();
     RegionEpoch later = epoch.toBuilder().setVersion(epoch.getVersion() + 1).build();

@@ -29,7 +29,7 @@ class LastKnownStoresTest {
   }
 
   @Test
-  void aSilentPdIsAskedOnceAndItsLateAnswerCounts() {
+  void slowPdIsQueriedOnceAndItsLateResponseIsCached() {
     LastKnownStores stores = stores(Duration.ofMillis(1));
     stores.remember(at("old"));
     assertThat(stores.lookUp(ID).join()).isEqualTo(at("old"));

@@ -17,13 +17,13 @@ class LocalRecordKeysTest {
   private static final int SCRUB_RECORD_BYTES = 17;
 
   @Test
-  void theScrubHasAKeyOfItsOwn() {
+  void scrubKeyDoesNotCollideWithTheRetentionKey() {
     assertThat(setsRetention(RETENTION, Long.BYTES)).isTrue();
     assertThat(setsRetention(LocalKeys.scrub(), Long.BYTES)).isFalse();
   }
 
   @Test
-  void theScrubRecordOfAnOlderReleaseIsNoRetention() {
+  void oldScrubRecordIsNotReadAsARetentionRecord() {
     assertThat(setsRetention(RETENTION, SCRUB_RECORD_BYTES)).isFalse();
   }
 

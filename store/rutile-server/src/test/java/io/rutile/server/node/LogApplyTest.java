@@ -141,7 +141,7 @@ class LogApplyTest {
 
   /** Restored writes have old timestamps, so TiCDC must not replicate them. */
   @Test
-  void changeFeedsDoNotSeeWhatIsRestored() throws Exception {
+  void changeFeedsSkipRestoredWrites() throws Exception {
     byte[] key = KeyCodec.encode(bytes("newf"));
     long restored = stores.pd.timestamp();
     event("oldf", restored, put("1"));
@@ -163,7 +163,7 @@ class LogApplyTest {
   }
 
   @Test
-  void aCorruptFileChangesNothing() throws Exception {
+  void corruptFileIsRejectedWithoutWriting() throws Exception {
     long timestamp = stores.pd.timestamp();
     event("old8", timestamp, put("1"));
     Context leader = stores.leader(KeyCodec.encode(bytes("new8"))).build();

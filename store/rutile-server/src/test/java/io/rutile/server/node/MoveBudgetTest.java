@@ -36,7 +36,7 @@ class MoveBudgetTest {
   }
 
   @Test
-  void harmlessMovesReachTheLimitInSeconds() {
+  void rateReachesTheLimitQuicklyIfLatencyStaysLow() {
     assertThat(rate).isEqualTo(MIN);
     move(15, _ -> 1.3 * QUIET);
 
@@ -58,7 +58,7 @@ class MoveBudgetTest {
   }
 
   @Test
-  void sendersThatShareABottleneckDoNotTakeEachOtherForQuiet() {
+  void sendersSharingABottleneckDoNotDoubleP99() {
     MoveBudget[] senders = {new MoveBudget(), new MoveBudget(), new MoveBudget()};
     long[] rates = new long[senders.length];
     for (int second = 0; second < 61 * 60; second++) {
@@ -102,14 +102,14 @@ class MoveBudgetTest {
   }
 
   @Test
-  void clientsThatHaveSlowedDownStillCount() {
+  void slowRequestsLimitMovesEvenAtALowRequestRate() {
     for (int second = 0; second < 30; second++) {
       assertThat(budget.review(now++, 30, 50 * QUIET, MIN, MIN)).isEqualTo(MIN);
     }
   }
 
   @Test
-  void noMinimumTurnsPacingOff() {
+  void zeroMinimumDisablesPacing() {
     assertThat(budget.review(now++, 1000, 5 * QUIET, MIN, 0)).isEqualTo(BackgroundBudget.UNLIMITED);
   }
 }

@@ -159,7 +159,7 @@ class RawFeedTest {
 
   /** The reader fails on any row at or below the resolved ts. */
   @Test
-  void everyWriteComesOnceAndBeforeItsTimestampIsResolved() {
+  void everyWriteIsDeliveredOnceBeforeTheResolvedTsPassesIt() {
     RawOps raw = client(5);
     List<String> keys = IntStream.range(0, 600).mapToObj(i -> "k" + i).toList();
     try (FeedReader reader = follow(5, 0)) {

@@ -45,7 +45,7 @@ class ReplicaReadTest {
   }
 
   @Test
-  void everyReplicaServesStaleReadsBelowItsSafeTimestampAndNoneAboveAnOpenLock() {
+  void replicasServeStaleReadsBelowSafeTsButNotAboveAnOpenLock() {
     byte[] key = "stale".getBytes();
     long commit = stores.commit(key, stores.prewrite(key, "one"));
     for (StoreNode node : stores.nodes()) {
@@ -137,7 +137,7 @@ class ReplicaReadTest {
   }
 
   @Test
-  void aFollowerReadsWhatWasCommittedAndIsRefusedByLocks() {
+  void followerReadSeesCommitsAndIsBlockedByLocks() {
     byte[] key = "follower".getBytes();
     long follower = stores.followerStore(key);
     long commit = stores.commit(key, stores.prewrite(key, "one"));
@@ -209,7 +209,7 @@ class ReplicaReadTest {
   }
 
   @Test
-  void aLockThatIsDestroyedWithItsRangeHoldsNothingBack() {
+  void lockInADestroyedRangeDoesNotBlockSafeTs() {
     byte[] key = "doomed".getBytes();
     stores.prewrite(key, "one");
     long above = stores.pd.timestamp();

@@ -172,7 +172,7 @@ class SilentClientsTest {
   }
 
   @Test
-  void aClientThatDoesNotReadIsDroppedAndBlocksNoWrites() throws Exception {
+  void stalledClientIsDroppedWithoutBlockingWrites() throws Exception {
     writeUnread(Duration.ofSeconds(1), () -> write(stores));
     await().atMost(TIMEOUT).until(() -> waitingBytes() == 0);
   }
@@ -264,7 +264,7 @@ class SilentClientsTest {
 
   @Test
   @Tag("night")
-  void anIdleStreamLivesOnPings() throws Exception {
+  void keepalivePingsKeepAnIdleStreamOpen() throws Exception {
     ManagedChannel channel =
         NettyChannelBuilder.forTarget(store().address())
             .usePlaintext()

@@ -25,7 +25,7 @@ class SpaceReserveTest {
   }
 
   @Test
-  void aDiskWithoutRoomIsLeftAsItIs() throws IOException {
+  void noPlaceholderIsCreatedIfTheReserveIsZeroOrDoesNotFit() throws IOException {
     SpaceReserve.hold(directory, Long.MAX_VALUE);
     SpaceReserve.hold(directory, 0);
     assertThat(directory).isEmptyDirectory();

@@ -105,7 +105,7 @@ class StalledReadersTest {
   }
 
   @Test
-  void unaryCallsOfOneConnectionHaveOneShare() throws IOException {
+  void unreadUnaryCallsOfOneConnectionLeaveQuotaForOthers() throws IOException {
     for (int i = 0; i < GETS; i++) {
       sendUnread(TikvGrpc.getRawGetMethod(), get());
     }

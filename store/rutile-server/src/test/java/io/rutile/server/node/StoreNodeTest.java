@@ -278,7 +278,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void dataOfAnotherClusterIsRefusedWithTheReasonAndNothingKeepsRunning() throws Exception {
+  void dataOfAnotherClusterFailsStartupWithoutLeakingThreads() throws Exception {
     start(APIVersion.V1).close();
     Set<String> before = threads();
     try (OneMemberPd other = new OneMemberPd(78)) {
@@ -300,7 +300,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void aTakenPortIsNamedInOneLine() throws Exception {
+  void portInUseIsReportedInOneLine() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThatThrownBy(
               () -> StoreNode.start(config(pd, APIVersion.V1, taken.getLocalPort()), recording))

@@ -108,7 +108,7 @@ class AdvanceRoundTest {
   }
 
   @Test
-  void aFrozenStoreThatNoMajorityNeedsDelaysNoRound() {
+  void frozenStoreDoesNotDelayARoundThatHasAQuorum() {
     following.add(3L);
     frozen.add(2L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isEqualTo(TIMESTAMP);

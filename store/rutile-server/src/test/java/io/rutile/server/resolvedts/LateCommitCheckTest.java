@@ -100,7 +100,7 @@ class LateCommitCheckTest {
   }
 
   @Test
-  void oldRecordsThatAreNoNewCommitRaiseNoAlarm() {
+  void oldRecordsOtherThanNewCommitsAreNotReported() {
     Modify.Put repeated = version("repeated", 50, PUT);
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.put(Cf.WRITE, KeyCodec.dataKey(repeated.key()), repeated.value());
@@ -122,7 +122,7 @@ class LateCommitCheckTest {
   }
 
   @Test
-  void schemaRecordsThatBrRestoresRaiseNoAlarmButALateCommitOfOneDoes() {
+  void schemaRecordIsReportedIfCommittedLateButNotIfRestoredByBr() {
     Modify.Put autoId = version("mDB:2/TID:104", 50, PUT);
     apply(autoId, new Modify.Delete(Cf.LOCK, key("other")));
     assertThat(gaps).isEmpty();

@@ -98,7 +98,7 @@ class RoundSchedulerTest {
   }
 
   @Test
-  void aShorterIntervalStays() {
+  void waitingReadDoesNotLengthenAShortInterval() {
     interval = Duration.ofSeconds(2);
     scheduler.start();
     scheduler.hurry();
@@ -143,7 +143,7 @@ class RoundSchedulerTest {
   }
 
   @Test
-  void nothingBeginsOnceItIsClosed() {
+  void noRoundStartsAfterClose() {
     scheduler.start();
     scheduler.close();
     scheduler.hurry();

@@ -182,7 +182,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void thousandsInFlightAreEachAnsweredUnderTheirId() {
+  void concurrentRequestsAreEachAnsweredWithTheirOwnId() {
     List<Runnable> shuffled = new ArrayList<>();
     Random random = new Random(20261124);
     fake.methods.put(
@@ -388,7 +388,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void aStreamEndsIfEvenItsRefusalsDoNotFit() {
+  void streamEndsIfErrorResponsesExceedTheQuota() {
     memory.charge(memory.limitBytes());
     stream.send(Map.of(1L, rawGet("k")), Collections.nCopies(10_000, 1L));
 
@@ -448,7 +448,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void aStreamThatItsClientKeepsOpenEndsWithTheServer() {
+  void shutdownEndsAnOpenStreamAfterPendingResponses() {
     endsWhenEverythingIsAnswered(streams::end);
   }
 

@@ -107,7 +107,7 @@ class BatchFrameTest {
   }
 
   @Test
-  void lastCommandOfAnItemCounts() throws IOException {
+  void lastCommandOfAnItemWins() throws IOException {
     Request get = Request.newBuilder().setRawGet(RawGetRequest.newBuilder()).build();
     Request put = Request.newBuilder().setRawPut(RawPutRequest.newBuilder().setTtl(3)).build();
     ByteString item = get.toByteString().concat(put.toByteString());

@@ -38,7 +38,7 @@ class CancelledCallTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aQueuedQueryCountsUntilItIsFinished(boolean streaming) throws Exception {
+  void cancelledQueryHoldsItsQuotaUntilItFinishes(boolean streaming) throws Exception {
     try (ThreadTimers delays = new ThreadTimers("delays");
         OnePortServer server =
             OnePortServer.builder()

@@ -80,7 +80,7 @@ class CommandsTest {
   }
 
   @Test
-  void noWriteSendsUndeterminedResultWhichReleasedClientsTakeForARefusal() {
+  void undeterminedWritesAreTransportErrorsForOlderClients() {
     assertThat(commands.all())
         .filteredOn(Command::writes)
         .isNotEmpty()

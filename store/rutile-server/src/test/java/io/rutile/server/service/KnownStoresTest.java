@@ -71,7 +71,7 @@ class KnownStoresTest {
   }
 
   @Test
-  void aReplacementOwnsTheAddressOfItsPredecessor() {
+  void reusedAddressResolvesToTheNewerStore() {
     var found = stores.find("a:1");
     lookups
         .getLast()

@@ -76,7 +76,7 @@ class RaftRpcsTest {
   }
 
   @Test
-  void aStreamThatBreaksRemovesWhatItWrote() {
+  void brokenStreamAbortsThePartialSnapshot() {
     StreamObserver<SnapshotChunk> stream = stream();
     stream.onNext(head());
     stream.onNext(data("a"));

@@ -26,7 +26,7 @@ class SlowLogTest {
   }
 
   @Test
-  void aFloodIsCountedAndTheListIsBounded() {
+  void logIsBoundedAndCountsOmittedRequests() {
     log.setThresholds(1, 1);
     for (int second = 0; second < 21; second++) {
       for (int i = 0; i < 50; i++) {

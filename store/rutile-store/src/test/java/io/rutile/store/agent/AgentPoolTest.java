@@ -113,7 +113,7 @@ class AgentPoolTest {
   }
 
   @Test
-  void aThreadFollowsTheWorkThatItsAgentPassesOn() {
+  void workPassedToAnotherAgentRunsOnTheSameThread() {
     await().atMost(TIMEOUT).until(this::isPassedOnWithinOneThread);
   }
 

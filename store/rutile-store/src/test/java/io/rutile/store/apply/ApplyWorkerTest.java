@@ -131,7 +131,7 @@ class ApplyWorkerTest {
   }
 
   @Test
-  void theSampledKeySizesCountEachKeyOnceHoweverSmallTheBatches() {
+  void keySizeHistogramCountsEachKeyOnceWithSmallBatches() {
     RaftCmdRequest.Builder put = RaftCmdRequest.newBuilder();
     put.getHeaderBuilder().setRegionEpoch(RegionEpoch.newBuilder());
     put.addRequestsBuilder()

@@ -95,7 +95,7 @@ class ConsistencyHashTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void replicasThatCollectedUpToTheSafePointHashAlike(long seed) {
+  void gcBelowTheSafePointDoesNotChangeTheHash(long seed) {
     Random random = new Random(seed);
     try (MemoryKvEngine one = replica(seed);
         MemoryKvEngine other = replica(seed)) {

@@ -51,7 +51,7 @@ class LogTailTest {
   }
 
   @Test
-  void aFlashbackThatBeganInTheTailStaysInForce() {
+  void flashbackPreparedInTheTailBlocksLaterWrites() {
     admin(AdminCmdType.PrepareFlashback, 3, 2);
     put("a", 3);
 

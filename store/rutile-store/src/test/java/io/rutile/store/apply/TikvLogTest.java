@@ -283,7 +283,7 @@ class TikvLogTest {
   }
 
   @Test
-  void aReadInTheLogChangesNothing() throws Exception {
+  void readRequestsInTheLogAreIgnored() throws Exception {
     long index = restore(TABLE);
     RaftCmdRequest.Builder command = write();
     command.addRequestsBuilder().setCmdType(CmdType.Get).getGetBuilder();

@@ -37,7 +37,7 @@ class SlowScoreTest {
   }
 
   @Test
-  void oneLongWriteIsNormalButRecurringOnesAreASlowDisk() {
+  void onlyRecurringSlowWritesIndicateASlowDisk() {
     writes(1, 1_900 * MILLI);
     assertThat(score.hasRecurringSlowWrites(now)).isFalse();
     now += 4 * SECOND;

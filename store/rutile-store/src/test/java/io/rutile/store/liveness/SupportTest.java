@@ -21,7 +21,7 @@ class SupportTest {
   private final HeldSupport held = new HeldSupport(REQUESTER, clock.monotonicNanos());
 
   @Test
-  void aPromiseLastsItsWholeLengthEvenIfATickFollowsTheRequestAtOnce() {
+  void supportLastsTheFullTimeoutEvenIfATickFollowsImmediately() {
     clock.advanceTo(time.nextTickNanos());
     long requested = clock.monotonicNanos();
     request(REQUESTER);
@@ -30,7 +30,7 @@ class SupportTest {
   }
 
   @Test
-  void theSupportersOwnPauseIsNotTheRequestersSilence() {
+  void supportersOwnPauseDoesNotExpireItsSupport() {
     SupportGrant grant = request(REQUESTER);
     clock.advanceTo(clock.monotonicNanos() + 60 * TIMEOUT);
     time.tick();
@@ -68,7 +68,7 @@ class SupportTest {
   }
 
   @Test
-  void anotherIncarnationWaitsForThePromiseAndCannotUseIt() {
+  void newIncarnationWaitsForTheOldSupportToExpire() {
     SupportGrant earlier = request(REQUESTER - 1);
     assertThat(request(REQUESTER)).isEqualTo(earlier);
     assertThat(held.onGrant(earlier, clock.monotonicNanos(), TIMEOUT)).isFalse();

@@ -23,7 +23,7 @@ class GroupCommitDelayTest {
   }
 
   @Test
-  void theDeadlineFollowsTheDiskButNotAStall() {
+  void delayScalesWithDiskLatencyUpToACap() {
     assertThat(GroupCommitDelay.after(10 * MS, 11 * MS, List.of()).deadlineNanos())
         .isEqualTo(13 * MS);
     assertThat(GroupCommitDelay.after(0, 9000 * MS, List.of()).deadlineNanos())

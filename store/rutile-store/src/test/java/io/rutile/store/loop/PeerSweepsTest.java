@@ -17,7 +17,7 @@ class PeerSweepsTest {
   private final List<Integer> visited = new ArrayList<>();
 
   @Test
-  void batchesAreAPauseApart() {
+  void pausesBetweenBatches() {
     sweeps.start("news", 100, visited::add);
     assertThat(sweeps.run(clock.monotonicNanos())).isTrue();
     assertThat(sweeps.run(clock.monotonicNanos() + 99)).isFalse();

@@ -285,7 +285,7 @@ class StoreLoopTest {
    * data.
    */
   @Test
-  void aRemovedPeersRangeTakesNoSnapshotUntilItsDataIsDeleted() {
+  void removedPeersRangeRejectsSnapshotsUntilItsDataIsDeleted() {
     StoreContext store = store();
     RegionImage removed = new RegionImage(REGION, SELF);
     RegionImage incoming =

@@ -17,7 +17,7 @@ class RemnantsTest {
   private final MemoryKvEngine engine = new MemoryKvEngine();
 
   @Test
-  void aRegionThatAnEarlierReleasePutOverARemnantKeepsItsRows() {
+  void regionCreatedOverARemnantByAnEarlierReleaseKeepsItsRows() {
     Remnant whole = remnant("", "");
     write(batch -> {
       Remnants.keep(batch, whole);

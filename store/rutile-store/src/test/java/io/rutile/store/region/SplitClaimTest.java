@@ -37,7 +37,7 @@ class SplitClaimTest {
   }
 
   @Test
-  void aRegionTakesNoSnapshotUntilItsSplitHasCreatedThePeer() {
+  void regionRejectsSnapshotsUntilItsSplitHasCreatedThePeer() {
     Peer peer = Peer.newBuilder().setId(8).setStoreId(1).build();
     RegionImage image = new RegionImage(Region.newBuilder().setId(7).addPeers(peer).build(), peer);
     RegionDirectory directory = new RegionDirectory();

@@ -26,7 +26,7 @@ class SplitKeyChoiceTest {
   }
 
   @Test
-  void evenReadsAreHalved() {
+  void uniformReadsAreSplitNearTheMiddle() {
     SplittableRandom random = new SplittableRandom(1);
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -46,7 +46,7 @@ class SplitKeyChoiceTest {
   }
 
   @Test
-  void readsOfOneKeyCannotBeHalved() {
+  void readsOfOneKeyCauseNoSplit() {
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       reads.add(get(5));
@@ -64,7 +64,7 @@ class SplitKeyChoiceTest {
   }
 
   @Test
-  void shortScansAreCutBetweenThem() {
+  void splitKeyFallsBetweenShortScans() {
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       int from = i % 10 * 100;

@@ -240,7 +240,7 @@ class StoreSurgeryTest {
   }
 
   @Test
-  void aRemovalThatTheNextStartFinishesIsNotBad() {
+  void unfinishedPeerRemovalIsNotReportedAsABadRegion() {
     store(region(20, "c", "e", peer(21, LOST, PeerRole.Voter)), 5, 8, 8);
     assertThat(records.badRegions()).isEmpty();
   }

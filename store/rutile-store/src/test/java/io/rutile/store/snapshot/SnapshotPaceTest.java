@@ -47,7 +47,7 @@ class SnapshotPaceTest {
   }
 
   @Test
-  void urgencyLiftsTheBudgetForAWhileButNotTheLimit() {
+  void urgentSnapshotTemporarilyBypassesTheBudgetButNotTheLimit() {
     pace.setBudget(8 * MIB);
     pace.onUrgentSnapshot();
     assertThat(buildRate(100 * MIB)).isEqualTo(100);

@@ -60,7 +60,7 @@ class StoreLinkTest {
 
   @Test
   @Timeout(60)
-  void aStoreThatReadsNothingIsSentNoMoreThanAWindow() throws Exception {
+  void messagesToAStalledStoreAreLimitedToOneWindow() throws Exception {
     SlowReader reader = new SlowReader();
     try (OnePortServer server = OnePortServer.builder().service(reader).start();
         ThreadTimers timers = new ThreadTimers("link-test");

@@ -119,7 +119,7 @@ class ConcurrencyManagerTest {
   }
 
   @Test
-  void aKeyNamedTwiceByOneCommandStaysUntilItsLastHandleIsClosed() {
+  void keyLockedTwiceStaysLockedUntilItsLastGuardIsClosed() {
     Guard first = manager.lockKey("k".getBytes());
     Guard second = manager.lockKey("k".getBytes());
     first.publish(maxTs -> lock(7, 0));

@@ -93,7 +93,7 @@ class DeadlockDetectorTest {
   }
 
   @Test
-  void cleanUpForgetsATransactionAndANewLeadershipForgetsAll() {
+  void cleanUpRemovesOneTransactionAndALeaderChangeRemovesAll() {
     DeadlockDetector detector = leader();
     detector.detect(wait(1, 2, 12));
     detector.handle(
@@ -110,7 +110,7 @@ class DeadlockDetectorTest {
   }
 
   @Test
-  void otherStoresReportToTheLeaderOverOneStreamAndOpenANewOneWhenItEnds() {
+  void followerReportsOverOneStreamAndReconnectsWhenItCloses() {
     DeadlockDetector leader = leader();
     List<DeadlockTransport.Listener> streams = new ArrayList<>();
     DeadlockTransport transport =

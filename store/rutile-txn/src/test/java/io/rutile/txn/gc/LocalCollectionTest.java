@@ -94,7 +94,7 @@ class LocalCollectionTest {
   }
 
   @Test
-  void aSurveyPassesThePacingQuotaOnce() {
+  void surveyRunsAsOnePacedStep() {
     start(settings(true, SOON));
     poll(120);
     assertThat(pacedSteps).isOne();
@@ -151,7 +151,7 @@ class LocalCollectionTest {
   }
 
   @Test
-  void aTinyRegionIsNotCompactedForItsPercentage() {
+  void garbagePercentageAloneDoesNotCompactATinyRegion() {
     history.addKeys(new Random(5), 30);
     GcWorker worker = start(settings(true, GcSettings.defaults().compactAt()));
     assertThat(history.garbageAt(VersionHistory.END_TS)).isGreaterThan(30);
@@ -286,7 +286,7 @@ class LocalCollectionTest {
   }
 
   @Test
-  void rowsThatWereReportedButNotCollectedAreSweptBelowEveryThreshold() {
+  void missedRowsAreSweptEvenIfNoThresholdIsReached() {
     history.addKeys(new Random(4), 30);
     GcWorker worker = start(settings(true, NEVER));
     poll(200);
@@ -302,7 +302,7 @@ class LocalCollectionTest {
   }
 
   @Test
-  void theFilterIsSwitchedWhileItRuns() {
+  void compactionFilterCanBeToggledOnline() {
     history.addKeys(new Random(9), 30);
     GcWorker worker = start(settings(false, SOON));
     worker.setSettings(settings(true, SOON));

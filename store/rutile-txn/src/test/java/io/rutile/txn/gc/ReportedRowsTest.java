@@ -78,7 +78,7 @@ class ReportedRowsTest {
   }
 
   @Test
-  void aFailedWriteKeepsRecordAndValueAndIsRemembered() {
+  void failedWriteKeepsTheDataAndMarksTheRowAsMissed() {
     putVersions(row("a"), 2);
     KvEngine failing =
         new ForwardingEngine(memory) {

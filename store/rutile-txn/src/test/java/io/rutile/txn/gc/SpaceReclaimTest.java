@@ -67,12 +67,12 @@ class SpaceReclaimTest {
   }
 
   @Test
-  void overwrittenAndDeletedRowsGiveTheirSpaceBack() throws IOException {
+  void spaceOfOverwrittenAndDeletedRowsIsReclaimed() throws IOException {
     collectThinnedRows(true);
   }
 
   @Test
-  void spaceComesBackWithoutTheCompactionFilterToo() throws IOException {
+  void spaceIsReclaimedWithoutTheCompactionFilter() throws IOException {
     collectThinnedRows(false);
   }
 
@@ -125,7 +125,7 @@ class SpaceReclaimTest {
    */
   @Test
   @Tag("night")
-  void aCompactionThatOverflowsTheQueueLeaksNothing() throws IOException {
+  void spaceIsReclaimedEvenIfTheReportQueueOverflows() throws IOException {
     worker.start(GcJob.NONE);
     int rows = 600_000;
     fillTwiceAndThin(rows, 40);

@@ -33,7 +33,7 @@ class GoldenScriptTest {
   }
 
   @Test
-  void everyScriptIsNamed() throws IOException {
+  void everyScriptFileIsListed() throws IOException {
     try (Stream<Path> files = Files.list(SCRIPTS)) {
       assertThat(files.map(file -> file.getFileName().toString()))
           .containsExactlyInAnyOrderElementsOf(GoldenScripts.NAMES);

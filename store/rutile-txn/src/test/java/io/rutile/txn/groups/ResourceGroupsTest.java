@@ -76,7 +76,7 @@ class ResourceGroupsTest {
     "none,    0,  Low,    LOW",
     "unknown, 0,  High,   HIGH"
   })
-  void theGroupsPriorityComesFirst(
+  void groupPriorityOverridesRequestPriority(
       String group, long override, CommandPri priority, Priority expected) {
     groups.update(ALL);
 
@@ -108,7 +108,7 @@ class ResourceGroupsTest {
     "own,     internal_others_stats, true",
     "none,    internal_br,           false"
   })
-  void kindsOfBackgroundWork(String group, String source, boolean expected) {
+  void requestSourceDeterminesBackgroundWork(String group, String source, boolean expected) {
     groups.update(ALL);
 
     assertThat(groups.priorityOf(context(group, 0, CommandPri.Normal, source)).background())

@@ -69,7 +69,7 @@ class RawExpiryTest {
   }
 
   @Test
-  void anExpiredVersionStaysWhileItHidesOneThatHasNotExpired() {
+  void expiredVersionIsKeptWhileItHidesALiveOne() {
     put("k", 1000);
     put("k", 5);
 
@@ -78,7 +78,7 @@ class RawExpiryTest {
   }
 
   @Test
-  void aBarrierKeepsTheVersionsThatCameAfterIt() {
+  void gcBarrierProtectsNewerVersions() {
     unprotected = put("before", 5);
     put("after", 5);
     assertThat(versionsAfterMinutes(5)).isEqualTo(1);

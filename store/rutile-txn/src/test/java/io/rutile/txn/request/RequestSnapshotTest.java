@@ -64,7 +64,7 @@ class RequestSnapshotTest {
 
   @ParameterizedTest
   @CsvSource({"1, 10000, false", "1, 10000, true", "100, 100, false", "1000, 0, false"})
-  void manyRowsOrRangesExceedIt(int ranges, int rowsEach, boolean backward) {
+  void manyRowsOrRangesExceedTheBudget(int ranges, int rowsEach, boolean backward) {
     assertThatThrownBy(() -> scan(ranges, rowsEach, backward, () -> {}))
         .isInstanceOf(IncompleteReadException.class);
   }

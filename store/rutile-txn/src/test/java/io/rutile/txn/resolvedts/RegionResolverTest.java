@@ -167,7 +167,7 @@ class RegionResolverTest {
   }
 
   @Test
-  void aTransactionLargerThanTheQuotaHoldsItBackUntilItsLastLockIsReleased() {
+  void transactionOverTheQuotaBlocksResolvedTsUntilItsLastLockIsReleased() {
     ready();
     for (int i = 1000; i < 5000; i++) {
       apply(lock("k" + i, LockType.PUT, 10));
@@ -210,7 +210,7 @@ class RegionResolverTest {
   }
 
   @Seeds(40)
-  void underAnyQuotaItNeverPassesALockAndIsExactUnlessAScanIsDue(long seed) {
+  void resolvedTsNeverPassesALockAndIsExactUnlessAScanIsDue(long seed) {
     Random random = new Random(seed);
     quota.setLimitBytes(1000 + random.nextInt(8000));
     quota.charge(random.nextLong(quota.limitBytes() / 2));

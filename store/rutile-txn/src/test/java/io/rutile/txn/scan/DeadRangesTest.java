@@ -60,7 +60,7 @@ class DeadRangesTest {
   private long savedSteps;
 
   @Test
-  void theHeadOfAQueueCostsTheSameHoweverManyRowsWereDeleted() {
+  void forwardScanCostDoesNotGrowWithDeletedRows() {
     long worst = 0;
     write(0, WriteType.PUT);
     for (int head = 0; head < 3000; head++) {
@@ -78,7 +78,7 @@ class DeadRangesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 10})
-  void theTopOfAStackCostsTheSameHoweverManyRowsWereDeleted(int rewrites) {
+  void reverseScanCostDoesNotGrowWithDeletedRows(int rewrites) {
     long worst = 0;
     write(0, WriteType.PUT);
     for (int top = 1; top < 600; top++) {
@@ -123,7 +123,7 @@ class DeadRangesTest {
 
   /** TiKV also writes the last-change hint "no earlier change" in a record above a Delete. */
   @Test
-  void aRowUnderAHintIsFoundByOlderReaders() {
+  void lastChangeHintDoesNotHideARowFromOlderReaders() {
     write(50, WriteType.PUT);
     for (int row = 0; row < 100; row++) {
       if (row != 50) {

@@ -184,7 +184,7 @@ class CommandRefusalTest {
   }
 
   @Test
-  void aFlashbackDoesNotEndAnother() {
+  void flashbackWithAnotherStartTsDoesNotEndThePreparedOne() {
     long start = store.tso();
     long commit = store.tso();
     prewrite(start);

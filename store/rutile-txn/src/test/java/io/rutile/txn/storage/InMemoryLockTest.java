@@ -23,7 +23,7 @@ class InMemoryLockTest extends PessimisticLockFixture {
   private static final long REGION = SingleEngineKv.REGION_ID;
 
   @Test
-  void lockAndRollbackProposeNothing() {
+  void lockAndRollbackDoNotProposeToRaft() {
     store.raftKv().holdProposals();
     lock(10, "k");
     assertThat(onlyError(send(lockOf(20, "k", NO_WAIT))).getLocked().getLockVersion())
@@ -58,7 +58,7 @@ class InMemoryLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void requestsWithoutKeysAndDebuggersSeeTheLock() {
+  void mvccGetAndKeylessRollbackSeeTheLock() {
     lock(10, "k");
     MvccGetByKeyRequest show =
         MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(bytes("k")).build();
@@ -99,14 +99,14 @@ class InMemoryLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aLockEndsWithItsTerm() {
+  void lockIsDroppedOnATermChange() {
     lock(10, "k");
     store.raftKv().nextTerm();
     lock(20, "k");
   }
 
   @Test
-  void aLockEndsWithItsEpochVersion() {
+  void lockIsDroppedOnAnEpochVersionChange() {
     lock(10, "k");
     Context later =
         CONTEXT.toBuilder().setRegionEpoch(RegionEpoch.newBuilder().setVersion(2)).build();
@@ -114,7 +114,7 @@ class InMemoryLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aLockEndsWithAFlashback() {
+  void lockIsDroppedByAFlashback() {
     lock(10, "k");
     await(store.raftKv().setFlashback(RegionContext.of(CONTEXT), 50));
     assertThat(listed()).isEmpty();

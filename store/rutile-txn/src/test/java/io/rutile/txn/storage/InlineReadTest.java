@@ -170,7 +170,7 @@ class InlineReadTest {
   }
 
   @Test
-  void theRestOfAMessageQueuesWhenItsTimeIsUsedUp() {
+  void remainingReadsMoveToThePoolWhenTheInlineBudgetIsSpent() {
     List<CompletableFuture<GetResponse>> responses = new ArrayList<>();
     RequestScope.run(
         this::spendAMillisecond,
@@ -189,7 +189,7 @@ class InlineReadTest {
   }
 
   @Test
-  void aCommandThatWaitedForALatchQueuesOnceAnotherCallHasUsedUpTheTime() {
+  void latchWaiterMovesToThePoolIfTheInlineBudgetWasSpentMeanwhile() {
     InlineLoop loop = new InlineLoop(Runnable::run, _ -> {});
     List<CompletionStage<PessimisticLockResponse>> waiting = new ArrayList<>();
     kv.holdProposals();

@@ -241,7 +241,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   }
 
   @Test
-  void aLockThatWasPrewrittenOverTheKeyIsWaitedForInstead() {
+  void waitersWaitForANewPrewriteLockOnTheKey() {
     lock(10, "k");
     var first = sendWaiting(lockOf(20, "k", SERVER_TIME));
     sendWaiting(lockOf(30, "k", SERVER_TIME));

@@ -51,12 +51,12 @@ class ReadCancellationTest {
   }
 
   @Test
-  void whenTheClientIsGone() {
+  void readStopsWhenTheClientDisconnects() {
     expectEnd(() -> checks.incrementAndGet() >= CHECKS, "deadline is exceeded");
   }
 
   @Test
-  void whenTheDeadlineHasPassed() {
+  void readStopsAtItsDeadline() {
     expectEnd(
         () -> {
           if (checks.incrementAndGet() == CHECKS) {
@@ -68,7 +68,7 @@ class ReadCancellationTest {
   }
 
   @Test
-  void whenTheStoreStops() {
+  void readStopsWhenTheStoreCloses() {
     CompletableFuture<Void> stopped = new CompletableFuture<>();
     expectEnd(
         () -> {

@@ -186,7 +186,7 @@ class RequestMemoryTest {
   }
 
   @Test
-  void aCommandThatReturnsAValueIsBusyWhileResponsesPileUp() {
+  void commandThatReturnsValuesGetsServerIsBusyWhileResponsesAreBacklogged() {
     TxnKv txn = store.storage().txn();
     PrewriteRequest.Builder put = prewrite(KEYS.getFirst()).setTryOnePc(true);
     put.addMutationsBuilder().setOp(Op.Put).setKey(KEYS.getFirst()).setValue(VALUE);
@@ -228,7 +228,7 @@ class RequestMemoryTest {
   }
 
   @Test
-  void readsAreBusyWhileTheQuotaIsExhausted() {
+  void readsGetServerIsBusyWhileTheQuotaIsExhausted() {
     RawGetRequest get =
         RawGetRequest.newBuilder().setContext(CONTEXT).setKey(KEYS.getFirst()).build();
     memory.charge(memory.limitBytes());
@@ -239,7 +239,7 @@ class RequestMemoryTest {
   }
 
   @Test
-  void getsOfOneFrameAreNotTooLargeTogether() {
+  void batchedGetsMayTogetherExceedTheQuota() {
     putRaw();
     AtomicInteger found = new AtomicInteger();
     store
@@ -256,7 +256,7 @@ class RequestMemoryTest {
   }
 
   @Test
-  void aReadThatWouldFitAloneIsBusy() {
+  void readThatWouldFitAloneGetsServerIsBusy() {
     putRaw();
     RawScanRequest scan =
         RawScanRequest.newBuilder()

@@ -419,7 +419,7 @@ class TxnKvTest {
   }
 
   @Test
-  void aReadBelowTheNewestVersionCachesNothing() {
+  void readBelowTheNewestVersionIsNotCached() {
     long first = store.tso();
     prewrite(prewriteOf(first, "a", "1"));
     commit(first, store.tso(), "a");

@@ -124,7 +124,7 @@ class OrphanSweepTest {
   }
 
   @Test
-  void rawKeysOfApiV1Stay() {
+  void rawKeysOfApiV1AreKept() {
     byte[] notEncoded = value(new byte[] {'z', 1, 2, 3, 4, 5, 6, 7, 8, 9}, T0);
     byte[] badPadding = value(new byte[] {'z', 1, 0, 0, 5, 0, 0, 0, 0, (byte) 0xf8}, T0);
     byte[] ownVersionCounter = value(row("counter"), 7);
@@ -154,7 +154,7 @@ class OrphanSweepTest {
   }
 
   @Test
-  void rawKeysOfApiV2Stay() {
+  void rawKeysOfApiV2AreKept() {
     assumeNoRawData = false;
     byte[] raw = value(row("r\0\0\1key"), T0);
     byte[] orphan = value(row("x\0\0\1key"), T0);

@@ -50,7 +50,7 @@ class AppendAdmissionTest {
   }
 
   @Test
-  void anUncommittedAppendOvertakesRegionsThatCatchUp() {
+  void uncommittedAppendHasPriorityOverCatchUpAppends() {
     long queued = saturate(append(50, true));
 
     assertThat(admission.admit(300, append(100, true), queued, LIMIT)).isFalse();

@@ -28,7 +28,7 @@ class LeaderStampTest {
           .view();
 
   @Test
-  void aLateStampDoesNotOverrideTheLeadersReturnToRaftsTimers() {
+  void staleStampIsIgnoredAfterTheLeaderFallsBackToRaftTimers() {
     receive(6, 1, WITHDRAWN);
     assertThat(stamp.isWithdrawn(view)).isTrue();
     receive(6, 2, 0);

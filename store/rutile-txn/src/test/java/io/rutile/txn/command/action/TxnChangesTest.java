@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class TxnChangesTest {
   @Test
-  void endingManySharersWritesTheirLockOnce() {
+  void releasingManySharedLockHoldersWritesTheLockOnce() {
     byte[] key = {1};
     SharedLocks rest =
         new SharedLocks(
