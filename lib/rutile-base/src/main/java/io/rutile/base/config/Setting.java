@@ -41,8 +41,9 @@ public @interface Setting {
   String max() default "";
 
   /**
-   * Whether a release accepted any integer for this key, and ignored it. Its files must still start
-   * a server, so in a file an integer out of range is ignored with a warning.
+   * Whether an earlier release accepted and ignored any integer for this key. Files written for
+   * that release must still start a server, so an out-of-range integer in a file is ignored with a
+   * warning.
    */
   boolean formerlyIgnored() default false;
 

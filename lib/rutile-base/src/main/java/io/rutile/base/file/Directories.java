@@ -15,8 +15,9 @@ public final class Directories {
   private Directories() {}
 
   /**
-   * False only if the file is known to be absent. {@link Files#exists} is also false after an I/O
-   * error, which must not pass for a lost file or a first start. Using the file reports the error.
+   * Returns false only if the file is known to be absent. {@link Files#exists} also returns false
+   * after an I/O error, which must not be mistaken for a lost file or a first start. The error
+   * surfaces when the caller uses the file.
    */
   public static boolean mayExist(Path file) {
     return !Files.notExists(file);

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A few numbers and their CRC32C that record how much of another file is durable. They tell lost
- * data at the end of that file from a write that a crash interrupted.
+ * A small file that records how much of another file is durable, as a few numbers and their CRC32C.
+ * Recovery uses it to distinguish data lost from the end of that file from a write that a crash
+ * interrupted.
  *
  * <p>The mark is overwritten in place after each sync of the other file, and is never synced
  * itself. So it is exact after a process crash, and may be behind after a power failure, but is

@@ -17,8 +17,9 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The stored form of a {@link LogGap}. A store writes it twice: before the change, with an end far
- * enough ahead to cover a crash in the middle, and after it with the real end.
+ * The stored form of a {@link LogGap}. A store writes the record twice: before the change, with an
+ * end ts far enough ahead to cover a crash during the change, and afterwards with the actual end
+ * ts.
  *
  * @param id a timestamp that both versions share
  */
@@ -29,7 +30,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   /** Where gaps wait in PD until they are copied to a log backup. */
   public static final String PENDING = "/rutile/log-backup/gaps/";
 
-  /** As long as clients wait for an ingest. */
+  /** Matches the time that clients wait for an ingest. */
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
   /** Longer bounds are rounded outwards. */

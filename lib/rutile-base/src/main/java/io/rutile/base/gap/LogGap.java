@@ -6,9 +6,9 @@ import io.rutile.base.codec.TimeStamp;
 import java.time.Instant;
 
 /**
- * A change that no stream delivers. It took effect at some time between the two timestamps,
- * whatever timestamps its data carries, so only a backup taken after {@code endTs} is sure to have
- * it.
+ * A data change that no change stream delivers. It took effect at some time between the two
+ * timestamps, regardless of the timestamps in its data, so only a backup taken after {@code endTs}
+ * is guaranteed to include it.
  *
  * @param range encoded keys
  */

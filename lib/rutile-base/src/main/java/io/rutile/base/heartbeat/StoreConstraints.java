@@ -42,7 +42,7 @@ public record StoreConstraints(
     return values;
   }
 
-  /** Null if the values are absent, as from TiKV and Rutile 0.4, or invalid. */
+  /** Returns null if the values are invalid or absent. TiKV and Rutile 0.4 do not send them. */
   public static @Nullable StoreConstraints of(Map<String, Long> values) {
     long maxBytes = values.getOrDefault(MAX_BYTES, 0L);
     long splitBytes = values.getOrDefault(SPLIT_BYTES, 0L);

@@ -41,10 +41,10 @@ public interface MemoryAccount {
     }
     long largest = Integer.MAX_VALUE - 8;
     if (needed > largest) {
-      reserve(needed); // so that an account with a limit reports it
+      reserve(needed); // Lets an account with a limit throw its own error first.
       throw new IllegalStateException("a buffer cannot hold " + needed + " bytes");
     }
-    // Large arrays grow by half: their slack counts against the limit too.
+    // Large arrays grow by only half, because unused capacity also counts against the limit.
     long grown = array.length + (long) (array.length < 1 << 20 ? array.length : array.length / 2);
     return resize(array, (int) Math.min(largest, Math.max(needed, grown)));
   }

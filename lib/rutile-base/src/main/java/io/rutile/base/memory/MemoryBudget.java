@@ -32,17 +32,22 @@ public record MemoryBudget(
    * garbage collector.
    */
   public enum Share {
-    /** Requests and responses in flight. One may {@linkplain MemoryQuota#tryGrow overdraw}. */
+    /**
+     * Requests and responses in flight. One request may {@linkplain MemoryQuota#tryGrow exceed the
+     * quota}.
+     */
     REQUESTS(16, 1.5, 32, NO_MAX),
     /** Write requests in the scheduler, until they are applied. */
     WRITES(4, 1, 8, 256),
     PESSIMISTIC_LOCKS(1, 1, 0, 100),
     RESOLVED_TS(2, 1, 0, 256),
-    /** Events. The subscriptions themselves may take a quarter more. */
+    /** CDC events. The subscriptions themselves may use another quarter of this quota. */
     CDC(4, 1.25, 1, 512),
-    /** Changes keep arriving while a full buffer is flushed. */
+    /**
+     * The peak is twice the quota, because changes keep arriving while a full buffer is flushed.
+     */
     LOG_BACKUP(2, 2, 1, 256),
-    /** The apply queues may hold as much again. */
+    /** The peak is twice the quota, because the apply queues may hold the same amount. */
     RAFT_ENTRY_CACHE(3, 2, 8, 1024),
     /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
     RAFT_APPENDS(4, 1.5, 8, NO_MAX),
@@ -51,8 +56,8 @@ public record MemoryBudget(
     RAFT_LOG_INDEX(2, 1, 8, NO_MAX),
 
     /**
-     * PD's keys, history and leases, which may overdraw by a sixteenth. A follower holds a second
-     * copy while it installs a snapshot; the leader uses that room to parse HTTP bodies.
+     * PD's keys, history and leases, which may exceed the quota by a sixteenth. A follower holds a
+     * second copy while it installs a snapshot; the leader uses that headroom to parse HTTP bodies.
      */
     PD_METADATA(16, 2.125, 0, NO_MAX),
     /** PD's log since the last snapshot. The previous interval is kept for lagging members. */

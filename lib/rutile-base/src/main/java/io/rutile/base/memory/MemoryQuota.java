@@ -54,8 +54,8 @@ public final class MemoryQuota {
   }
 
   /**
-   * The fair-share rule: beyond its first reservation, a connection may hold as much as it leaves
-   * free.
+   * The fair-share rule: after its first reservation, a connection may hold no more of the quota
+   * than would remain free.
    *
    * @param freeBytes what is left of the quota before {@code bytes} are taken
    */
@@ -84,8 +84,9 @@ public final class MemoryQuota {
   }
 
   /**
-   * What to acquire for a request message. Decoding counts up to half of the limit, so that a
-   * request never keeps itself from {@linkplain #tryGrow growing}.
+   * The number of bytes to acquire for a request message. The decoded size is capped at half of the
+   * limit, so that a request's own reservation never prevents it from {@linkplain #tryGrow
+   * growing}.
    */
   public long messageBytes(long encodedBytes, long decodedBytes) {
     return Math.min(limit, Math.max(encodedBytes, Math.min(decodedBytes, limit / 2)));

@@ -46,8 +46,8 @@ public final class RateLimiter {
   }
 
   /**
-   * Returns the nanoseconds until all earlier bytes are paid for. The next caller pays for these,
-   * so a large write does not wait for itself.
+   * Returns the nanoseconds until all earlier bytes are paid for. The cost of these bytes delays
+   * the next caller instead, so a large write is not delayed by its own size.
    */
   public long reserveOnCredit(long bytes) {
     return reserveOnCredit(bytes, Long.MAX_VALUE);

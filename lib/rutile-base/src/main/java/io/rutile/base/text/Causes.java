@@ -13,9 +13,9 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
 /**
- * Describes an I/O failure in one line, for an error message. Java's own messages will not do: that
- * of an {@link AccessDeniedException} is only the path, the HTTP client's are often null, and
- * {@code toString} adds class names that mean nothing to an operator.
+ * Describes an I/O failure in one line, for an error message. Java's own messages are unsuitable:
+ * the message of an {@link AccessDeniedException} is only the path, the HTTP client's messages are
+ * often null, and {@code toString} adds class names that mean nothing to an operator.
  */
 public final class Causes {
   private Causes() {}
@@ -25,7 +25,10 @@ public final class Causes {
     return describe(failure, "");
   }
 
-  /** The same for a message that already names {@code subject}, which is not repeated. */
+  /**
+   * Describes the cause without repeating {@code subject}, which the caller's message already
+   * names.
+   */
   public static String describe(Throwable failure, Path subject) {
     return describe(failure, subject.toString());
   }
@@ -41,7 +44,10 @@ public final class Causes {
     };
   }
 
-  /** The deepest cause that says something about a file or a connection, else the failure. */
+  /**
+   * Returns the innermost cause that describes a file or connection error, or else the failure
+   * itself.
+   */
   private static Throwable innermostIo(Throwable failure) {
     Throwable found = failure;
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -30,11 +30,15 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   protected abstract byte @Nullable [] seekKey(byte[] key, int prefixLength);
 
   /**
-   * Steps from a key with the prefix, and returns the next. May be null if that lacks the prefix.
+   * Steps from a key that has the prefix, and returns the next key. May return null if the next key
+   * lacks the prefix.
    */
   protected abstract byte @Nullable [] nextKey(byte[] current, int prefixLength);
 
-  /** Steps towards another prefix, and returns the next key, or null for any reason. */
+  /**
+   * Steps towards another prefix, and returns the next key. May give up and return null for any
+   * reason.
+   */
   protected abstract byte @Nullable [] tryNextKey();
 
   protected abstract byte[] currentValue();

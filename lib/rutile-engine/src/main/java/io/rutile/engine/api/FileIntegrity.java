@@ -74,15 +74,15 @@ public interface FileIntegrity {
   List<CorruptFile> inspect();
 
   /**
-   * Whether a compaction has met a corrupt value in a blob file since the last call. Its key is not
-   * known; only reading the values finds it.
+   * Whether a compaction has hit a corrupt value in a blob file since the last call. The value's
+   * key is unknown, and can only be found by reading the values.
    */
   boolean takeBlobSuspicion();
 
   /**
-   * Removes the file without reading it. Other data of its column family within its range may go
-   * with it, and older versions may reappear there. So from the first call on, nothing may need or
-   * write that range, and the caller deletes it after this call.
+   * Removes the file without reading it. Other data of its column family within its range may be
+   * removed too, and older versions may reappear there. So from the first call on, nothing may
+   * depend on or write to that range, and the caller must delete the range after this call.
    */
   Drop drop(CorruptFile file);
 }

@@ -1,8 +1,8 @@
 package io.rutile.engine.api;
 
 /**
- * A {@linkplain CacheOnlyReads cache-only} or budgeted read was abandoned. It says nothing about
- * the data: the caller repeats the read where it may block and take long.
+ * A {@linkplain CacheOnlyReads cache-only} or budgeted read was abandoned. This is not a data
+ * error: the caller retries the read on a thread that may block and run for long.
  */
 public final class IncompleteReadException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -4,9 +4,9 @@ import io.rutile.base.threshold.Threshold;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Point lookups that step a cursor while each key is the next entry after the last, as the locks of
- * a large transaction are. A step is far cheaper than a get. Owned by one thread; closed before its
- * reader.
+ * Speeds up point lookups of consecutive keys, such as the locks of a large transaction. While each
+ * key is the entry that follows the previous key, this steps a cursor, which is far cheaper than a
+ * get. Owned by one thread; must be closed before its reader.
  */
 public final class NeighborLookup implements AutoCloseable {
   private static final int FIRST_HITS = Threshold.of(8);

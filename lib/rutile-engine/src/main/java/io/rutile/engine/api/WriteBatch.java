@@ -16,7 +16,10 @@ public interface WriteBatch extends AutoCloseable {
    */
   int LANES_MAX = 8;
 
-  /** For a store's bookkeeping under keys of its own, which needs no order with regions' writes. */
+  /**
+   * The lane for a store's bookkeeping, which has its own keys and need not be ordered with region
+   * writes.
+   */
   int LOCAL_LANE = LANES_MAX + 1;
 
   /**

@@ -77,8 +77,8 @@ public final class FileKeys {
   }
 
   /**
-   * Moves the key file aside if neither master key opens it. For a store that has no encrypted file
-   * and is now to be encrypted under a new master key.
+   * Moves the key file aside if neither master key decrypts it. Called for a store that has no
+   * encrypted files and is about to be encrypted under a new master key.
    */
   static void setAsideIfLocked(
       Path directory,
@@ -93,7 +93,8 @@ public final class FileKeys {
         || previous.flatMap(old -> unseal(sealed, old, refusals)).isPresent()) {
       return;
     }
-    // A KMS that refuses every request has not shown that the file is another key's.
+    // Throws if the KMS refuses every request. Such a refusal does not prove that another master
+    // key sealed the file.
     MasterKey unused = master.sealingKey();
     LOG.atWarn()
         .addKeyValue("path", file.setAside(clock.wallMillis()))
@@ -303,7 +304,9 @@ public final class FileKeys {
     return created.id();
   }
 
-  /** Random in its high bits, so that another store's key file cannot pass for this one's. */
+  /**
+   * The high bits are random, so that another store's key file cannot be mistaken for this store's.
+   */
   private long firstKeyId() {
     return (long) random.nextInt(1, Integer.MAX_VALUE) << Integer.SIZE | 1;
   }

@@ -7,12 +7,12 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Master keys under a key in a KMS (envelope encryption). They are kept in memory once known, so
- * that an outage of the service affects only the first use of each. Safe for use by any thread;
- * callers wait for each other, which keeps them from all asking for the same key.
+ * Provides master keys that are wrapped by a KMS key (envelope encryption). Master keys are cached
+ * in memory, so a KMS outage affects only the first use of each key. Thread-safe; calls are
+ * serialized, so that concurrent callers do not all request the same key.
  */
 final class KmsKeySource implements MasterKeySource {
-  /** A log backup has one key for each time that a store started on the task. */
+  /** A log backup task has one key for each time that a store started working on it. */
   private static final int UNWRAPPED_KEYS_MAX = 1024;
 
   private final Kms kms;
@@ -34,7 +34,7 @@ final class KmsKeySource implements MasterKeySource {
     return sealing;
   }
 
-  /** Generating a key reveals the current version without a further permission. */
+  /** Generating a key reveals the KMS key's current version, and needs no additional permission. */
   @Override
   public synchronized void refresh() {
     Kms.GeneratedKey generated = kms.generate();
@@ -43,7 +43,10 @@ final class KmsKeySource implements MasterKeySource {
     }
   }
 
-  /** With permission to encrypt but not to decrypt, we would seal what we can never open. */
+  /**
+   * Checks that the KMS can unwrap the key. With permission to encrypt but not to decrypt, the
+   * store would seal data that it could never open.
+   */
   private MasterKey verified(Kms.GeneratedKey generated) {
     if (!MessageDigest.isEqual(generated.plaintext(), kms.unwrap(generated.wrapped()))) {
       throw new KmsException(

@@ -19,16 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs what a power cut does to the encrypted WAL and MANIFEST files of RocksDB. A file may keep
- * its length while unsynced pages read as zeros. RocksDB skips such zeros in a plain file, but not
- * in an encrypted one:
+ * Repairs RocksDB's encrypted WAL and MANIFEST files after a power failure. A file may keep its
+ * length while unsynced pages read as zeros. RocksDB skips such zeros in a plain file, but not in
+ * an encrypted one:
  *
  * <ul>
- *   <li>A file whose prefix is zeros or cut short cannot be opened. Nothing in it was synced, since
- *       the prefix is written first. It gets a new prefix, and whatever follows reads as a torn
- *       tail.
- *   <li>Zeros at the end of a MANIFEST decrypt to garbage, which counts as corruption. They are cut
- *       off, but only from the start of a record: ciphertext may end with zero bytes too.
+ *   <li>A file whose prefix is zeroed or truncated cannot be opened. Nothing in it was synced,
+ *       since the prefix is written first. It gets a new prefix, and whatever follows reads as a
+ *       torn tail.
+ *   <li>Zeros at the end of a MANIFEST decrypt to garbage, which counts as corruption. They are
+ *       truncated, but only at a record boundary, because ciphertext may also end with zero bytes.
  * </ul>
  *
  * <p>No byte of a record is ever changed. The database must not be open.

@@ -19,10 +19,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The ranges of a store in which every row is deleted.
  *
- * <p>A scan cannot vouch for a range by itself, because a Put may have landed there since its
- * snapshot. So its report only starts a <em>watch</em>, which each later Put cuts short. A second
- * scan, whose snapshot has every write that began before the watch, <em>confirms</em> what is left
- * of it: an older Put would be in that snapshot, and a newer one would have cut the watch.
+ * <p>A single scan cannot prove that a range is dead, because a Put may have been written there
+ * since the scan's snapshot. So its report only starts a <em>watch</em> on the range, which each
+ * later Put truncates. A second scan, whose snapshot includes every write that began before the
+ * watch, <em>confirms</em> the remaining range: an older Put would be in that snapshot, and a newer
+ * Put would have truncated the watch.
  *
  * <p>Writes are numbered for this purpose. A snapshot's <em>horizon</em> is the number up to which
  * all writes had finished when it was taken.
@@ -45,7 +46,10 @@ public final class DeadRangeIndex implements WriteTracker {
     /** The lowest horizon that may confirm this watch, or use this confirmed range. */
     final long horizon;
 
-    /** The number of the latest write when it was last used. Races only affect eviction order. */
+    /**
+     * The number of the latest write at the time of this entry's last use. Races only affect
+     * eviction order.
+     */
     long usedAt;
 
     Entry(DeadRanges.Range range, boolean confirmed, long horizon) {
@@ -87,7 +91,10 @@ public final class DeadRangeIndex implements WriteTracker {
     this.minRows = minRows;
   }
 
-  /** Deleting write records revives no row, because GC removes a Delete last. */
+  /**
+   * Deletions of write records are ignored. They cannot resurrect a row, because GC removes a row's
+   * Delete record last.
+   */
   @Override
   public Pending beginWrite(EncodedBatch batch) {
     if (!batch.touches(Cf.WRITE)) {
@@ -131,7 +138,9 @@ public final class DeadRangeIndex implements WriteTracker {
     horizon = inFlight.isEmpty() ? lastWrite : inFlight.first() - 1;
   }
 
-  /** A Put is written under this key, so a range that contains it now ends before its row. */
+  /**
+   * Truncates the range that contains this new Put, if any, so that it ends before the Put's row.
+   */
   private void onPut(byte[] version) {
     if (find(version) != null) {
       cut(version);
@@ -207,8 +216,9 @@ public final class DeadRangeIndex implements WriteTracker {
   }
 
   /**
-   * Joins adjacent confirmed ranges. Only those that the reporting snapshot could use are joined,
-   * or concurrent scans would lose a long range for the sake of its newest few rows.
+   * Joins adjacent confirmed ranges, but only those that the reporting snapshot could use. A joined
+   * range has the later horizon, so joining the others would make a long range unusable for
+   * concurrent scans just to add a few rows.
    */
   private List<Entry> merged(long snapshotHorizon) {
     List<Entry> merged = new ArrayList<>();

@@ -76,7 +76,9 @@ final class EntryReader {
       this.roomBytes = maxBytes;
     }
 
-    /** Whether there is room for that many bytes; after a refusal the result is complete. */
+    /**
+     * Whether there is room for that many bytes. Once this returns false, the result is complete.
+     */
     boolean mayFit(int bytes) {
       full |= !entries.isEmpty() && bytes > roomBytes;
       return !full;

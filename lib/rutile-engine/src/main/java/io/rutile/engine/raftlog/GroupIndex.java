@@ -60,7 +60,7 @@ final class GroupIndex {
     return range.last();
   }
 
-  /** Counts the ring as half full, which it is after it has grown. */
+  /** Assumes that the ring buffer is half full, as it is just after growing. */
   synchronized long heapBytes() {
     return range.established() ? 2 * (range.last() - range.first() + 1) * SLOT_BYTES : 0;
   }

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * is synced after all of them, before the file is removed.
  */
 final class LogPurger {
-  /** Live entries are rewritten, not waited for, if they fill at most 1/8 of a segment. */
+  /**
+   * A segment's live entries are rewritten, without waiting for log compaction, if they fill at
+   * most 1/8 of it.
+   */
   private static final int MOVABLE_SHARE = 8;
 
   private static final int CHUNK_BYTES = 256 << 10;
@@ -105,7 +108,7 @@ final class LogPurger {
     }
     long live = oldest.liveBytes();
     long used = log.sumPositions();
-    // Most of what is live in the newest closed segment is about to be truncated.
+    // Most of the live entries in the newest closed segment are about to be truncated.
     boolean settled = oldest.id + 1 < end || used > threshold;
     boolean worthwhile =
         live == 0

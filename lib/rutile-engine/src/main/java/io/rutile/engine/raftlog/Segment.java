@@ -39,7 +39,10 @@ final class Segment {
   private static final int PAGE_BYTES = 4 << 10;
   private static final int GATE_STRIPES = 4;
 
-  /** One page: a larger write makes Linux cache a large folio, all of which each sync dirties. */
+  /**
+   * Only one page long: a larger write makes Linux cache a large folio, and every later append then
+   * dirties and syncs the whole folio.
+   */
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(PAGE_BYTES).asReadOnlyBuffer();
 
   final long id;
@@ -162,7 +165,10 @@ final class Segment {
     position = end;
   }
 
-  /** False on a full disk, which must not fail the append: its frame is already in the file. */
+  /**
+   * Returns false if the disk is full. That must not fail the append, whose frame is already in the
+   * file.
+   */
   private boolean preallocate(long from, long to) throws IOException {
     try {
       zero(from, to);

@@ -38,7 +38,8 @@ final class SegmentDirectory {
   private static final int RECYCLED_MAX = 8;
 
   /**
-   * A recycled file is deleted after this many consecutive purges have found two or more unused.
+   * A recycled file is deleted once this many consecutive purges have each found at least two
+   * unused files.
    */
   static final int SPARE_PURGES = 8;
 
@@ -83,7 +84,7 @@ final class SegmentDirectory {
     }
   }
 
-  /** Also true if only the log's mark remains. */
+  /** Whether the directory has segments or a synced mark. */
   static boolean hasLog(Path path) throws IOException {
     return hasSegments(path) || mark(path).read().isPresent();
   }
@@ -132,7 +133,9 @@ final class SegmentDirectory {
     Collections.sort(retired);
     for (Path file : retired) {
       if (ids.isEmpty()) {
-        Files.delete(file); // a new log reuses the old one's ids, which would revive its frames
+        Files.delete(
+            file); // A new log reuses the old log's segment IDs, so the file's stale frames would
+                   // look valid.
       } else {
         keepOrDelete(file);
       }
@@ -237,7 +240,10 @@ final class SegmentDirectory {
     return String.format(Locale.ROOT, "%020d.raftlog", id);
   }
 
-  /** A file from before encryption was turned on would keep its plain entries on disk. */
+  /**
+   * Keeps a retired file for recycling, or deletes it. A file written before encryption was turned
+   * on is deleted, since it would keep plaintext entries on disk.
+   */
   private void keepOrDelete(Path file) throws IOException {
     if (recycled.size() < recycledMax()
         && isReusable(file)

@@ -423,7 +423,10 @@ public final class SegmentRaftLog implements RaftLog {
     directory.synced().write(durableSequence);
   }
 
-  /** Starts the next segment; once compression is off, it has format 1 again. */
+  /**
+   * Starts the next segment. If compression has been turned off, the new segment returns to format
+   * 1.
+   */
   private void rotate(LogBatch first) {
     sync();
     int format = compressor.isEnabled() ? active.formatVersion : Segment.PLAIN_FORMAT;

@@ -9,9 +9,10 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Lets RocksDB rewrite all blob files of a column family while too much of them is garbage. It
- * normally rewrites only the oldest quarter, which is none of three files, and never reaches
- * garbage in newer files while the oldest stay live. Called within the engine's gate; thread-safe.
+ * Lets RocksDB rewrite all blob files of a column family while their garbage ratio is too high. By
+ * default it rewrites only the oldest quarter of the files. That rounds down to zero with three
+ * files, and never reaches the garbage in newer files while the oldest stay live. Called within the
+ * engine's gate; thread-safe.
  */
 final class BlobGarbage {
   static final double AGE_CUTOFF = 0.25;

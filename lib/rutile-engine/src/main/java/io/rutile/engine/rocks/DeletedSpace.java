@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 
 /**
- * Finds the ranges whose disk space is held by deleted data, without reading any. RocksDB compacts
- * by level size, so tombstones in a range that gets no more writes might never meet what they
- * delete.
+ * Finds the ranges whose disk space is held by deleted data, without scanning the data. RocksDB
+ * compacts by level size, so tombstones in a range that gets no more writes might never be
+ * compacted with the keys that they delete.
  *
- * <p>Range deletions, such as those of removed replicas, are noted as they are written. Point
- * tombstones are found in the SST files' metadata, so they are known after a restart too.
+ * <p>Range deletions, such as those of removed replicas, are recorded as they are written. Point
+ * tombstones are found in the SST files' metadata, so they are also known after a restart.
  *
  * <p>Called within the engine's gate, by any thread.
  */
@@ -31,7 +31,10 @@ final class DeletedSpace {
   /** A range is worth compacting when this share of its entries is deleted. */
   private static final double DELETED_SHARE = 0.2;
 
-  /** It must also free this many bytes, or have this many tombstones, which slow down scans. */
+  /**
+   * The compaction must also free this many bytes, or remove this many tombstones, which slow down
+   * scans.
+   */
   private static final long MIN_BYTES = 1 << 20;
 
   private static final long MIN_TOMBSTONES = 10_000;
@@ -116,8 +119,9 @@ final class DeletedSpace {
   }
 
   /**
-   * A lower bound on the entries in a file's key range, from files that are already listed.
-   * Weighing lists the whole range under RocksDB's mutex, which for level 0 is nearly every file.
+   * A lower bound on the number of entries in a file's key range, computed from files that are
+   * already listed. This is a cheap filter before {@link #weigh}, which lists the whole range under
+   * RocksDB's mutex. For an L0 file, that range covers nearly every file.
    */
   private static long puts(Candidate wide, List<Candidate> listed) {
     byte[] start = wide.file().smallest();

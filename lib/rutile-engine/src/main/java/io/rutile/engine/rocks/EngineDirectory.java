@@ -75,7 +75,7 @@ public final class EngineDirectory {
     }
   }
 
-  /** A new database would delete the data files that it finds as obsolete. */
+  /** Throws if the directory holds data files, which a new database would delete as obsolete. */
   public static void requireNoData(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       Optional<Path> data =

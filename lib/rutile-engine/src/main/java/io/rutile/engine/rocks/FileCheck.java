@@ -71,8 +71,8 @@ public final class FileCheck {
   /**
    * Describes the corruption in an SST file; null if it is intact.
    *
-   * @throws EngineException if the failure says nothing about the file, such as a lack of file
-   *     descriptors
+   * @throws EngineException if the failure is unrelated to the file's contents, such as a lack of
+   *     file descriptors
    */
   static @Nullable String verify(Path file, Options options) {
     try (SstFileReader reader = new SstFileReader(options)) {

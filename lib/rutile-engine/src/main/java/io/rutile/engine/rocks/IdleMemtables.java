@@ -17,13 +17,13 @@ import org.slf4j.LoggerFactory;
 final class IdleMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(IdleMemtables.class);
 
-  /** A smaller memtable is not worth a file. */
+  /** A smaller memtable is not worth flushing to its own file. */
   static final long BYTES_MIN = 16L << 20;
 
   /** A memtable is idle if it changes by at most 1% over this many checks. */
   static final int IDLE_CHECKS = 10;
 
-  /** Less WAL than this is not worth a file in every column family. */
+  /** A smaller WAL does not justify flushing a file for every column family. */
   static final long WAL_BYTES_MIN = 64L << 20;
 
   /** The engine is idle if a period of {@link #IDLE_CHECKS} adds at most 1/20 of the WAL's size. */

@@ -11,9 +11,10 @@ import org.rocksdb.RocksDBException;
 /**
  * Ingests SST files with the shortest write stop that RocksDB allows.
  *
- * <p>RocksDB stops all writes while it adds the files to the MANIFEST. If a memtable overlaps them,
- * it would also flush that within the stop. So the first attempt forbids the flush, which then runs
- * while writes continue. Only if the range is written again meanwhile does RocksDB flush by itself.
+ * <p>RocksDB stops all writes while it adds the files to the MANIFEST. If a memtable overlaps the
+ * files, RocksDB would also flush it while writes are stopped. So the first attempt forbids a
+ * blocking flush. If one is needed, this class flushes while writes continue, and retries. RocksDB
+ * does a blocking flush only if the range was written to again in between.
  */
 record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, boolean move) {
 

@@ -25,7 +25,10 @@ final class IteratorBounds implements AutoCloseable {
     options.setIterateLowerBound(lower).setIterateUpperBound(upper);
   }
 
-  /** A range without an upper bound does not fit: that would take a null pointer. */
+  /**
+   * Whether these bounds can be stored. A range without an upper bound cannot, because that would
+   * need a null pointer.
+   */
   static boolean fit(byte[] from, byte[] to) {
     return to.length > 0 && Math.max(from.length, to.length) <= KEY_BYTES_MAX;
   }

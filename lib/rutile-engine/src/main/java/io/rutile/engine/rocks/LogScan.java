@@ -31,7 +31,7 @@ final class LogScan {
   /** What follows the last of the leading valid records. */
   enum End {
     NOTHING,
-    /** The valid start of a record, as a full disk leaves it. */
+    /** The valid first part of a record, as left by a full disk. */
     HALF_RECORD,
     /** Corruption, or a write that a crash tore. */
     GARBAGE
@@ -138,7 +138,10 @@ final class LogScan {
     return false;
   }
 
-  /** A garbled header can point past the end of the file too, so the file's size decides. */
+  /**
+   * Classifies a record that extends past the end of the file. A corrupt header can also cause
+   * that, so it counts as a half record only if the file ends at a disk block boundary.
+   */
   private End cutEnd() {
     return diskBytes % MIN_DISK_BLOCK_BYTES == 0 ? End.HALF_RECORD : End.GARBAGE;
   }

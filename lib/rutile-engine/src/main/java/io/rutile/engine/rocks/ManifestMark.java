@@ -81,7 +81,10 @@ final class ManifestMark extends AbstractEventListener {
     advance();
   }
 
-  /** Records the MANIFEST as it is now. RocksDB may be appending to it, hence the sync. */
+  /**
+   * Records the MANIFEST's current length and checksum. Syncs the file first, because RocksDB may
+   * be appending to it.
+   */
   synchronized void advance() {
     try {
       readUpTo(currentNumber(), Long.MAX_VALUE);

@@ -32,7 +32,8 @@ final class MemtableLimit {
   }
 
   /**
-   * Waits only for a running flush. If flushes fail, the write must reach RocksDB to get the error.
+   * Stalls a write only while a flush is running. If flushes fail, the write must reach RocksDB to
+   * get the error.
    *
    * @throws RocksDBException with a transient status, if the write has to wait
    */

@@ -8,9 +8,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor borrowed from a snapshot's pool, to which closing returns it. It has no bounds, so it
- * could step over any number of deleted keys to find the next one. It gives up instead, and a
- * cursor bounded by the current prefix substitutes for it until the next seek. Used by one thread.
+ * A cursor borrowed from a snapshot's pool, and returned to the pool on close. The pooled cursor
+ * has no bounds, so it could step over any number of deleted keys to find the next live one. It
+ * gives up instead, and a cursor bounded by the current prefix replaces it until the next seek.
+ * Used by one thread.
  */
 final class PooledPrefixCursor extends AbstractPrefixCursor {
   private final RocksSnapshot owner;
@@ -60,8 +61,9 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
   }
 
   /**
-   * Continues with a bounded cursor. That one may lack records that a compaction filter has dropped
-   * since the lent cursor was opened, so it finds its place by key and not by counting steps.
+   * Continues with a bounded cursor. The new cursor may lack records that a compaction filter has
+   * dropped since the pooled cursor was opened, so it is positioned by key and not by counting
+   * steps.
    */
   private byte @Nullable [] substituteFrom(byte[] key, int prefixLength) {
     RocksCursor bounded = owner.within(cf, key, Bytes.prefixEnd(Arrays.copyOf(key, prefixLength)));

@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
  * tombstone, it skips them one by one, even past the cursor's bound, so looking up each of them
  * would take quadratic time.
  *
- * <p>Therefore a range with few keys is deleted key by key, and before a larger one is deleted, the
- * memtable is flushed if it holds some of its keys. Point tombstones count as well: a log that is
- * trimmed a little at a time would otherwise step over all its earlier trims. Stateless.
+ * <p>Therefore a range with few keys is deleted key by key. Before a larger range is deleted, the
+ * memtable is flushed if it holds some of the range's keys. Existing point tombstones also count
+ * towards a range's size: otherwise each trim of a log that is trimmed a little at a time would
+ * step over the tombstones of all earlier trims. Stateless.
  */
 final class RangeDeletions {
   private static final Logger LOG = LoggerFactory.getLogger(RangeDeletions.class);
@@ -96,7 +97,10 @@ final class RangeDeletions {
     return resolved;
   }
 
-  /** The keys of the range; null if they or its tombstones exceed a limit, or are corrupt. */
+  /**
+   * Returns the keys in the range, or null if the keys or the tombstones exceed a limit or the data
+   * is corrupt.
+   */
   private static @Nullable List<byte[]> keys(
       RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax, long bytesMax) {
     List<byte[]> keys = new ArrayList<>();

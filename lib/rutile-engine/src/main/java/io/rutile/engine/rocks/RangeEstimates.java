@@ -22,7 +22,10 @@ final class RangeEstimates {
   /** Greater than every key; stands for "unbounded" where RocksDB requires a bound. */
   private static final byte[] PAST_ALL_KEYS = pastAllKeys();
 
-  /** A file with less of the range is not sampled: those in level 0 overlap every region. */
+  /**
+   * A file that holds a smaller share of the range is not sampled, because L0 files overlap every
+   * region.
+   */
   private static final double MIN_SAMPLED_SHARE = 0.01;
 
   private final RocksDB database;
@@ -89,9 +92,9 @@ final class RangeEstimates {
   }
 
   /**
-   * The range's share of a file property. Files entirely within the range count in full. Its
-   * remaining on-disk bytes are divided among the other files, and converted at each one's own
-   * rate.
+   * Estimates the range's share of a file property. Files entirely within the range count in full.
+   * The range's remaining on-disk bytes are divided among the partly overlapping files, and scaled
+   * by each file's ratio of the property to its size.
    */
   private long prorate(
       ColumnFamilyHandle family,

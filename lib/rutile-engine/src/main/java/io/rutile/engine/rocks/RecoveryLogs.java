@@ -17,18 +17,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Prepares the WAL and MANIFEST of a closed database for recovery. RocksDB must replay the WAL up
- * to its first invalid byte, and refuse to open if a column family was flushed beyond that. Left
- * alone, it fails at this in three ways:
+ * to its first invalid byte, and refuse to open if a column family was flushed beyond that. It gets
+ * this wrong in three cases:
  *
  * <ul>
- *   <li>It takes a zeroed header for preallocated space, skips the rest of the block, and replays
- *       what follows.
+ *   <li>It mistakes a zeroed header for preallocated space, skips the rest of the block, and
+ *       replays what follows.
  *   <li>It loops forever on a corrupt header whose type is that of a recycled file.
- *   <li>It forgets where the WAL broke if a later file does not start with a valid record.
+ *   <li>It forgets the first corruption in the WAL if a later file does not start with a valid
+ *       record.
  * </ul>
  *
- * <p>Such headers get a type that RocksDB reports as corrupt, and such a file is emptied if it is
- * the newest. Nothing changes that RocksDB could have replayed.
+ * <p>This class gives such headers a type that RocksDB reports as corrupt, and empties such a file
+ * if it is the newest. It changes nothing that RocksDB could have replayed.
  */
 final class RecoveryLogs {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryLogs.class);
@@ -45,7 +46,8 @@ final class RecoveryLogs {
    * @throws EngineException of kind CORRUPTION if RocksDB could overlook a gap in the WAL
    */
   static RecoveryLogs prepare(Path directory, DataFiles files) throws IOException {
-    // Zeros in the MANIFEST may stay: ManifestMark vouches for all of it that matters.
+    // Zeroed headers in the MANIFEST need no repair: ManifestMark has verified the part that
+    // matters.
     retype(
         LogScan.of(ManifestEdits.currentManifest(directory, files), files),
         RecoveryLogs::looksRecycled);
@@ -60,7 +62,7 @@ final class RecoveryLogs {
     return logs;
   }
 
-  /** For a check that must change nothing: throws if RocksDB would never finish reading a file. */
+  /** A read-only check that throws if RocksDB would loop forever on a WAL or MANIFEST file. */
   static void requireReadable(Path directory, DataFiles files) throws IOException {
     List<Path> logs = new ArrayList<>(EngineDirectory.walFiles(directory));
     logs.add(ManifestEdits.currentManifest(directory, files));
@@ -72,7 +74,7 @@ final class RecoveryLogs {
     }
   }
 
-  /** Whether all that is wrong with the WAL is what a full disk leaves. */
+  /** Whether the WAL is damaged, but only by the incomplete records that a full disk leaves. */
   boolean hasOnlyHalfRecords() {
     return wals.stream().noneMatch(wal -> wal.end() == End.GARBAGE)
         && wals.stream().anyMatch(wal -> wal.end() == End.HALF_RECORD);

@@ -232,7 +232,10 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     return gaveUp;
   }
 
-  /** A cursor that missed or failed to read an index block or a table may keep doing so. */
+  /**
+   * A cursor that had a cache miss or a read error on an index block or a table may keep failing,
+   * so it is not reused.
+   */
   boolean isReusable() {
     return !failed;
   }

@@ -71,7 +71,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** The sequence number at the first attempt to drop each file. */
   private final Map<String, Long> abandonedAt = new HashMap<>();
 
-  /** Files that a compaction keeps from being dropped. Their CFs' compactions are paused. */
+  /**
+   * Files that cannot be dropped because a compaction is using them. Their CFs' compactions are
+   * paused.
+   */
   private final Set<String> claimed = new HashSet<>();
 
   RocksIntegrity(Source source, SstCatalog catalog) {
@@ -185,7 +188,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized List<CorruptFile> stillNeeded() throws RocksDBException {
-    // Listing all files holds RocksDB's mutex for long, and a repair polls for hours.
+    // Listing all files holds RocksDB's mutex for a long time, and a repair may poll for hours, so
+    // list them only when a corrupt file has disappeared.
     if (!corrupt.values().stream().allMatch(this::isLive)) {
       corrupt.keySet().retainAll(liveFiles().keySet());
       abandonedAt.keySet().retainAll(corrupt.keySet());
@@ -202,7 +206,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   /**
-   * The stalls return only once compactions have caught up. Call within the gate.
+   * Disables write stalls while corruption may block compactions, and re-enables them only once
+   * compactions have caught up. Call within the gate.
    *
    * @return whether L0 is backlogged
    */
@@ -217,7 +222,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return backlogged;
   }
 
-  /** For a stalled write, which may come before anything else inspects the files, as at startup. */
+  /**
+   * Verifies the suspected files when a write stalls. The stall may happen before anything else has
+   * inspected them, for example at startup.
+   */
   void onWriteStall() {
     if (!suspects.isEmpty() || blobFailedCompaction) {
       try {
@@ -257,7 +265,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     if (live.level() == 0) {
       return Drop.AT_CLOSE;
     }
-    // Deleting files ignores snapshots, which would silently miss rows.
+    // File deletion ignores snapshots, so an older snapshot would silently lose rows.
     long oldest = database.getLongProperty("rocksdb.oldest-snapshot-sequence");
     if (oldest != 0 && oldest < since) {
       return Drop.LATER;
@@ -280,7 +288,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return Drop.LATER;
   }
 
-  /** An open database deletes such neighbors only together. */
+  /**
+   * Whether two files of one level share a boundary key. An open database can delete such files
+   * only together.
+   */
   private static boolean shareKey(LiveFileMetaData file, LiveFileMetaData other) {
     return !file.fileName().equals(other.fileName())
         && familyOf(file) == familyOf(other)

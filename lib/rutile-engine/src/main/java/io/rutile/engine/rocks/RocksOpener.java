@@ -107,12 +107,13 @@ final class RocksOpener {
   }
 
   /**
-   * A write that finds the disk full leaves half a record in the WAL. RocksDB resumes by starting a
-   * new WAL and flushing each column family, and a recovery in between takes that record for a
-   * loss.
+   * Opens the database, retrying in a more tolerant recovery mode if necessary. A write that hits a
+   * full disk leaves half a record in the WAL. RocksDB resumes by starting a new WAL and flushing
+   * each column family. After a crash between those steps, recovery mistakes the half record for
+   * lost data.
    *
-   * @param halfRecords whether nothing else is wrong with the WAL, since the recovery mode that
-   *     ignores such a record would also ignore a corrupt length
+   * @param halfRecords whether half records are the only damage in the WAL. The retry requires
+   *     this, because the mode that ignores them would also ignore a corrupt length
    */
   private static Opened openFamilies(
       Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted, boolean halfRecords) {
@@ -137,7 +138,10 @@ final class RocksOpener {
     return new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
   }
 
-  /** Corruption makes a store rebuild itself, so a possibly transient read error must not count. */
+  /**
+   * A store rebuilds itself after corruption, so a read error that may be transient must not be
+   * reported as corruption.
+   */
   static EngineException openFailure(Path path, RocksDBException e) {
     String what = path + ": failed to open the engine";
     String message = String.valueOf(e.getMessage());
@@ -198,7 +202,8 @@ final class RocksOpener {
     } catch (RocksDBException e) {
       throw RocksErrors.translate(path + ": failed to open the engine", e);
     }
-    // RocksJava hides why a listing failed. Opening the database will tell.
+    // If the listing fails, RocksJava returns an empty list without the reason. Opening the
+    // database then reports the error.
     if (!found.isEmpty() && !found.equals(expected) && !isHalfCreated(path)) {
       throw refused(path, "found column families " + found + ", expected " + expected);
     }
@@ -212,7 +217,7 @@ final class RocksOpener {
     }
   }
 
-  /** Closes the database if it fails. */
+  /** Checks the column family IDs and the WAL mark. Closes the database if a check fails. */
   private static void check(Path path, Opened opened, RocksOptions options) {
     try {
       for (Cf cf : Cf.values()) {

@@ -50,14 +50,15 @@ final class RocksOptions implements AutoCloseable {
    */
   private static final double NO_UNIFORM_MARK = -1;
 
-  /** In place of an estimated block size, makes the cache's hash table grow as needed. */
+  /** Passed as the estimated block size, this makes the cache's hash table grow as needed. */
   private static final long AUTOMATIC_TABLE_SIZE = 0;
 
   private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
 
   /**
-   * Writes must not {@linkplain WriteGuard wait inside RocksDB}, and a slowdown would refuse a
-   * large batch for as long as it lasts. So RocksDB only stops writes, and flow control slows them.
+   * Effectively disables RocksDB's write slowdown. Writes must not {@linkplain WriteGuard wait
+   * inside RocksDB}, so a large batch would be rejected for the whole duration of a slowdown.
+   * RocksDB therefore only stops writes, and flow control slows them down.
    */
   private static final long NO_SLOWDOWN_BYTES_PER_SECOND = 1L << 46;
 
@@ -282,7 +283,7 @@ final class RocksOptions implements AutoCloseable {
         .setDisableAutoCompactions(config.disableAutoCompactions())
         .setCompressionPerLevel(compressions(config.compressionPerLevel()))
         .setBottommostCompressionType(compression(config.bottommostCompression()))
-        // Spares the skip list search for a key that is not in the memtable.
+        // Avoids the skip list search for a key that is not in the memtable.
         .setMemtableWholeKeyFiltering(!versioned)
         .setMemtablePrefixBloomSizeRatio(FILTER_SHARE_OF_MEMTABLE)
         // By default, RocksDB rewrites every file after 30 days.

@@ -56,7 +56,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   /**
-   * Created on first use: under writes, a snapshot serves a request or two, mostly with cursors.
+   * Created on first use: under write load, a snapshot serves only one or two requests, and most
+   * use cursors.
    */
   private PointReads pointReads() {
     PointReads options = pointReads;
@@ -64,7 +65,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   private PointReads createPointReads() {
-    // Not the snapshot's monitor, which its close holds while it waits for readers.
+    // Do not lock the snapshot itself: close holds that monitor while it waits for readers.
     synchronized (idle) {
       if (pointReads == null) {
         pointReads = new PointReads(snapshot);

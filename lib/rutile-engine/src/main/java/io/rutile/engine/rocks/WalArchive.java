@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes obsolete WAL files {@linkplain GradualDelete gradually}. RocksDB moves them to its
- * archive for that, where nothing reads them.
+ * Deletes obsolete WAL files {@linkplain GradualDelete gradually}. To allow that, RocksDB is
+ * configured to move them to its archive directory, where nothing reads them.
  *
  * <p>RocksDB's {@code SstFileManager} can delete in chunks too, but would also truncate SST files
  * that the block reader still has open. Thread-safe.
@@ -27,7 +27,10 @@ final class WalArchive {
     this.directory = engineDirectory.resolve("archive");
   }
 
-  /** Recreates the archive if someone has removed it, since RocksDB would keep its old WALs. */
+  /**
+   * Deletes the archived WAL files. Recreates the directory if someone has removed it, since
+   * RocksDB would otherwise keep its old WAL files.
+   */
   void empty() {
     try {
       if (Files.notExists(directory)) {

@@ -16,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Syncs a WAL file before anything is written to the next. RocksDB leaves that to the flush, which
- * may wait behind another. A power cut could then lose the end of one file and keep the start of
- * the next. Recovery does not notice such a hole, and the apply states behind it would keep the
- * Raft log from filling it.
+ * Syncs a WAL file before anything is written to the next one. RocksDB leaves that sync to the
+ * flush, which may be queued behind another flush. A power failure could then lose the end of one
+ * file and keep the start of the next. Recovery does not notice such a hole, and the apply states
+ * written after it would prevent the lost entries from being reapplied from the Raft log.
  *
- * <p>RocksDB calls this after each switch of the WAL, while it still holds back all writers. So it
- * tracks the current file instead of listing a directory of many thousand SST files.
+ * <p>RocksDB calls this listener after each WAL switch, while all writers are still blocked. So the
+ * listener tracks the current file instead of listing a directory with many thousands of SST files.
  */
 final class WalSync extends AbstractEventListener {
   private static final Logger LOG = LoggerFactory.getLogger(WalSync.class);
@@ -65,12 +65,15 @@ final class WalSync extends AbstractEventListener {
     } catch (NoSuchFileException e) {
       LOG.debug("the previous WAL file is already obsolete", e);
     } catch (IOException | DirectoryIteratorException e) {
-      // RocksDB gets a disk's error too, when the flush syncs the file.
+      // If the disk has failed, RocksDB gets the same error when the flush syncs the file.
       LOG.warn("failed to sync the previous WAL file", e);
     }
   }
 
-  /** The WAL that RocksDB has switched away from since the last call. It reuses an empty one. */
+  /**
+   * The WAL file that RocksDB has switched away from since the last call, if any. RocksDB does not
+   * switch away from an empty file.
+   */
   synchronized Optional<Path> takePrevious() throws IOException {
     OptionalLong previous = current;
     current = database == 0 ? OptionalLong.empty() : CurrentWal.number(database);

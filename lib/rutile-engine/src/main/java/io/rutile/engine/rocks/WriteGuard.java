@@ -12,20 +12,21 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * Writes and syncs so that RocksDB can resume after a full disk. It normally does so within seconds
- * of space returning, but never after any of these:
+ * Performs writes and syncs in a way that lets RocksDB resume after a full disk. RocksDB normally
+ * resumes within seconds of space becoming available, but never does in these cases:
  *
  * <ul>
- *   <li>It failed to start a WAL file, which takes space at once on XFS or if it is encrypted. So
+ *   <li>It failed to create a WAL file, which needs space immediately on XFS or with encryption. So
  *       no flush is requested on a full disk.
- *   <li>A writer waits in a write stop, at the head of the queue that the recovery needs. So a
+ *   <li>A writer is waiting in a write stop, at the head of the queue that the recovery needs. So a
  *       stopped write fails instead, and {@link RocksCalls} retries it.
- *   <li>A WAL file was synced during the recovery from a failed append. So a synced write stands in
- *       for the sync until a write succeeds.
+ *   <li>A WAL file was synced during the recovery from a failed append. So an empty synced write
+ *       replaces the WAL sync until a write succeeds.
  * </ul>
  *
- * <p>The first and the last remain races. If RocksDB still refuses writes long after it could have
- * resumed, they fail with an I/O error, on which a store exits. Thread-safe.
+ * <p>The first and the last case can still occur in a race. If RocksDB still rejects writes long
+ * after it could have resumed, they fail with an I/O error, which makes the store exit.
+ * Thread-safe.
  */
 final class WriteGuard implements AutoCloseable {
   /** RocksDB tries to resume every five seconds. */
@@ -46,7 +47,10 @@ final class WriteGuard implements AutoCloseable {
 
   private volatile boolean appendFailed;
 
-  /** Whether every write since {@link #resumableSinceNanos} was refused without a reason. */
+  /**
+   * Whether every write since {@link #resumableSinceNanos} was rejected although RocksDB could have
+   * resumed.
+   */
   private volatile boolean resumable;
 
   private volatile long resumableSinceNanos;
@@ -70,7 +74,7 @@ final class WriteGuard implements AutoCloseable {
 
   void write(byte[] batch, boolean sync) {
     if (encrypted) {
-      requireSpaceToFlush(); // any write may find a memtable full
+      requireSpaceToFlush(); // Any write may fill a memtable and so start a new WAL file.
     }
     run(
         "write failed",
@@ -84,7 +88,8 @@ final class WriteGuard implements AutoCloseable {
 
   private void write(WriteBatch changes, boolean sync) throws RocksDBException {
     if (sync) {
-      // Concurrent writes may come first, but only those after this one are left unsynced.
+      // A lower bound on the synced sequence: concurrent writes may be ordered before this one, but
+      // the sync then covers them too.
       long sequence = database.getLatestSequenceNumber() + changes.count();
       database.write(synced, changes);
       mark.advance(sequence);

@@ -40,10 +40,10 @@ public final class RowCache implements CachedRows, WriteTracker {
   private static final int SHARD_BYTES_MIN = 1 << 20;
   private static final int SHARDS_MAX = 64;
 
-  /** Beyond this many, the whole cache is dropped instead. */
+  /** With more stale ranges than this, the whole cache is dropped instead. */
   private static final int STALE_RANGES_MAX = Threshold.of(1024);
 
-  /** What one call of {@link #purge} examines. */
+  /** The number of bytes that one call of {@link #purge} examines. */
   private static final int PURGE_BYTES = Threshold.of(16 << 20);
 
   /**
@@ -95,7 +95,8 @@ public final class RowCache implements CachedRows, WriteTracker {
 
   @Override
   public @Nullable CachedRow find(Cf cf, byte[] key) {
-    Stale ranges = stale; // first, since a range is forgotten after its rows are gone
+    Stale ranges =
+        stale; // Read this first: a stale range is removed only after its rows have been purged.
     if (ranges.purging.touches(key) || ranges.waiting.touches(key)) {
       return null;
     }
@@ -156,7 +157,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     }
   }
 
-  /** Even an empty range may have cached rows: a compaction drops expired ones unreported. */
+  /**
+   * Even a range with no data may have cached rows, because compactions drop expired rows without
+   * reporting them.
+   */
   @Override
   public Pending beginFileChange(Cf cf, KeyRange range) {
     return range.equals(KeyRange.ALL) ? beginAll() : beginRanges(List.of(range));

@@ -100,7 +100,7 @@ final class RowShard {
         reset(all);
       }
       int size = RowPage.sizeOf(key, row);
-      // Allocating direct memory can wait for a collection, so writers leave it to readers.
+      // Allocating direct memory can wait for a garbage collection, so only readers allocate pages.
       if (findRoom(size, !byWriter)) {
         forget(
             locations.put(
@@ -178,7 +178,8 @@ final class RowShard {
   }
 
   /**
-   * Stops growing permanently at the first failure, since each takes the JVM about half a second.
+   * Allocates a page. Stops growing permanently after the first failure, since each failed
+   * allocation blocks for about half a second.
    */
   private void grow() {
     try {

@@ -41,7 +41,7 @@ final class StaleRanges {
     return new StaleRanges(ends.removeRange(start, end).put(start, end));
   }
 
-  /** Also true if a range starts among the row's versions. */
+  /** Whether a range contains the row, or starts among the row's versions. */
   boolean touches(byte[] row) {
     if (ends.size() == 0) {
       return false;

@@ -18,8 +18,9 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes all changes to the engine's lock CF, and keeps the {@link StoredLocks} in step: a lock is
- * listed before the engine has it, and until the engine has counted its deletion.
+ * Makes all changes to the engine's lock CF, and keeps the {@link StoredLocks} consistent with it.
+ * A lock is listed before it is written to the engine, and stays listed until {@link
+ * KvEngine#changes} has counted its deletion.
  *
  * <p>Thread-safe. Lanes have no keys in common, so their writes run concurrently.
  */
@@ -63,7 +64,10 @@ final class LockIndex {
           try {
             engine.write(batch, false);
           } catch (RuntimeException e) {
-            update(now -> now.during(batch)); // another lane may have folded its keys
+            update(now ->
+                now.during(
+                    batch)); // List the keys again: another lane may have folded them into an
+                             // unknown range meanwhile.
             throw e;
           }
           update(now -> now.after(batch, _ -> true));
@@ -155,7 +159,10 @@ final class LockIndex {
     return weight;
   }
 
-  /** Gives up if a writer hangs, so that the caller does not. */
+  /**
+   * Adds a scan's result to the index. Gives up if a hung writer holds the lock, so that the caller
+   * does not hang too.
+   */
   private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
     try {
       if (!writes.writeLock().tryLock(LOCK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {

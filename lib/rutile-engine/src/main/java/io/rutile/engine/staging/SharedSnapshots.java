@@ -34,8 +34,9 @@ final class SharedSnapshots {
         }
         return created;
       }
-      // Only one may be used: it may have a write in flight that the other lacks, and a reader who
-      // has seen that write must not be followed by one who does not.
+      // Another thread installed its snapshot first, and only one of the two may be used. One may
+      // include an in-flight write that the other lacks, and once a reader has seen that write, no
+      // later reader may miss it.
       created.snapshot.close();
     }
   }

@@ -55,8 +55,9 @@ public final class StagedEngine extends ForwardingEngine {
   private static final int BATCH_SHARE = Threshold.of(4);
 
   /**
-   * Writes without locks drain at this share of the keys. A writer waits for its drain, and a long
-   * one is worth that only where locks cancel out.
+   * A lane without lock changes is drained at this fraction of the key limit. The writer waits for
+   * the drain, and a long drain pays off only when locks are added and removed before reaching the
+   * engine.
    */
   private static final int LOCKLESS_SHARE = Threshold.of(8);
 
@@ -184,8 +185,9 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   /**
-   * A deletion from the write CF needs a new engine snapshot. GC removes a Delete once the
-   * compaction filter has dropped the versions it hid, but pooled cursors may still show those.
+   * A deletion from the write CF is not staged, because it needs a new engine snapshot. GC removes
+   * a Delete record once the compaction filter has dropped the older versions, but pooled cursors
+   * may still show those versions.
    */
   private boolean canStage(EncodedBatch batch) {
     return !batch.deletesRanges()
@@ -201,12 +203,13 @@ public final class StagedEngine extends ForwardingEngine {
       if (isFull(area.lane(lane))) {
         drain(lane);
       }
-      // Also checked here, or the batch could miss a lock that another lane is about to store.
+      // Checked before publishing too. Otherwise the batch could miss a lock that another lane is
+      // about to write to the engine.
       if (!area.admits(lane)) {
         return false;
       }
       boolean staged = publish(lane, area.lane(lane).with(batch, this::mayBeStored));
-      requireOpen(); // Last, so that closing drains every write that succeeded.
+      requireOpen(); // Checked last, so that close drains every write that succeeded.
       return staged;
     } finally {
       lanes[lane].unlock();
@@ -286,7 +289,10 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /** The engine's own lock would let the work stage writes between an ingest's drain and itself. */
+  /**
+   * Uses this class's own lock. With the underlying engine's lock, the work could stage writes
+   * after an ingest has drained the lanes but before it adds its files.
+   */
   @Override
   public void betweenIngestions(Runnable work) {
     ingestions.readLock().lock();

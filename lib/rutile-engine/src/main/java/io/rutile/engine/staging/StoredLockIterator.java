@@ -75,7 +75,10 @@ final class StoredLockIterator implements EngineIterator {
     return settle(keys.before(current()), false);
   }
 
-  /** A key may lack its lock, if a write was in flight or has failed. */
+  /**
+   * Moves to the first listed key that has a lock. A listed key may have none, if its write was in
+   * flight or has failed.
+   */
   private boolean settle(SortedTree.@Nullable Node<Boolean> first, boolean forward) {
     requireOpen();
     key = null;

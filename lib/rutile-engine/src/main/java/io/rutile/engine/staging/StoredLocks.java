@@ -14,11 +14,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the engine's lock CF may have entries, so that reads neither look up absent locks nor step
- * over their tombstones. Immutable.
+ * Tracks where the engine's lock CF may have entries, so that reads neither look up absent locks
+ * nor step over their tombstones. Immutable.
  *
- * <p>Invariant: each lock in the engine is among the keys, or lies in an unknown range. Every put
- * enters the keys, even in such a range, so a scan of the range finds all that is missing.
+ * <p>Invariant: each lock in the engine is in the key set or in an unknown range. Every put is
+ * added to the key set, even within an unknown range, so a scan of that range finds all the locks
+ * that the set lacks.
  */
 final class StoredLocks {
   /** This share of the keys is folded into one range when there are too many. */
@@ -152,7 +153,10 @@ final class StoredLocks {
     return new StoredLocks(maxKeys, changed.keys, changed.weight, unknown);
   }
 
-  /** Replaces a run of keys by a range. The last put is where a large transaction is writing. */
+  /**
+   * Replaces the run of keys around {@code key} with an unknown range. The caller passes the last
+   * key written, since that is where a large transaction is writing.
+   */
   private StoredLocks foldedAround(byte[] key) {
     int count = Math.max(2, maxKeys / FOLDED_SHARE);
     byte[] start = key;
@@ -178,7 +182,10 @@ final class StoredLocks {
     byte[] from = start;
     byte[] to = end;
     SortedTree.Node<Unknown> before = unknown.atOrBefore(start);
-    if (unknown.size() > maxKeys / FOLDED_SHARE) { // too many, so it joins a neighbor
+    if (unknown.size()
+        > maxKeys
+            / FOLDED_SHARE) { // There are too many unknown ranges, so merge this one with a
+                              // neighbor.
       from = before == null ? from : before.key;
       to = before == null ? largerEnd(to, Objects.requireNonNull(unknown.first()).value.end) : to;
     } else if (before != null && rangeAt(start) != null) {

@@ -101,8 +101,8 @@ public final class AccessControl implements ServerInterceptor {
   }
 
   /**
-   * For the stream that this thread is starting: whether its next message may skip this
-   * interceptor.
+   * Returns a check of whether the next message of the stream that this thread is starting may
+   * bypass this interceptor.
    */
   public static BooleanSupplier bypassOfStream() {
     return BYPASS.get();

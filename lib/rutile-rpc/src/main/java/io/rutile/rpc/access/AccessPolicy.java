@@ -107,7 +107,8 @@ public final class AccessPolicy {
   }
 
   /**
-   * The name that a call is judged by. Only a server of the cluster may speak for another caller.
+   * The name that a call is authorized as. Only a server of the cluster may act on behalf of
+   * another caller.
    *
    * @param chain the original caller, then each server that forwarded the call
    */

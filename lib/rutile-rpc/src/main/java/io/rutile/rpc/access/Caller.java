@@ -38,7 +38,10 @@ public final class Caller {
         policy, name, isUntrustedGateway(name) ? Privileges.NONE : policy.privilegesOf(name));
   }
 
-  /** A gateway that may not speak for its caller must not lend it its own rights instead. */
+  /**
+   * A gateway that is not trusted to act for its caller gets no privileges, so that the caller
+   * cannot use the gateway's own rights.
+   */
   private boolean isUntrustedGateway(String principal) {
     return viaGateway && !principal.equals(chain.getFirst());
   }

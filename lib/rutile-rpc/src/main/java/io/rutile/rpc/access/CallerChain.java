@@ -14,9 +14,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header that tells a server whose call is being forwarded to it. A forwarded call arrives with
+ * The header that tells a server on whose behalf a call is forwarded. A forwarded call arrives with
  * the forwarder's certificate, so each forwarder appends the name of its own caller. Anyone can
- * send the header, but {@link AccessPolicy#principal} believes only servers of the cluster.
+ * send the header, but {@link AccessPolicy#principal} trusts only servers of the cluster.
  */
 public final class CallerChain {
   /** The same in gRPC and HTTP: URL-encoded names, separated by commas. */
@@ -27,7 +27,7 @@ public final class CallerChain {
 
   /**
    * A gateway's header with {@link PeerNames#allNames} of its caller, encoded like the chain. It
-   * only ever takes rights away, so it is believed whoever sends it.
+   * can only reduce rights, so it is accepted from any sender.
    */
   public static final Metadata.Key<String> GATEWAY_CALLER =
       Metadata.Key.of("rutile-gateway-caller", Metadata.ASCII_STRING_MARSHALLER);

@@ -10,11 +10,11 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 
 /**
- * A call that is checked when it starts, for each request, and when the policy changes.
+ * A call that is authorized when it starts, for each request, and when the policy changes.
  *
- * <p>A refusal closes the call behind its handler's back, from any thread. To the handler that
- * looks like a cancellation by the client, which it already copes with. The lock orders the
- * handler's writes with the refusal, since a {@link ServerCall} is not thread-safe.
+ * <p>A denial closes the call from any thread, without involving its handler. The handler sees a
+ * cancellation by the client, which it must handle anyway. The lock serializes the handler's writes
+ * and the denial, since a {@link ServerCall} is not thread-safe.
  */
 final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final Caller caller;
@@ -51,7 +51,10 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     return !refused && right != Right.KEYS && caller.privileges().has(right);
   }
 
-  /** A subscription was checked only when it was made, so it ends if any keys are taken away. */
+  /**
+   * Reauthorizes the call after a policy change. A subscription's keys were checked only when it
+   * was created, so the call ends if the caller loses access to any keys.
+   */
   synchronized void recheck() {
     try {
       caller.require(right, method);

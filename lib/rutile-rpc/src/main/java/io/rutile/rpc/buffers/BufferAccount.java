@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Only the threads that serve this call or connection take its monitor.
  */
 public final class BufferAccount extends CountingAllocator {
-  /** Reading the total misses the CPU cache, so a connection does it only after this much. */
+  /**
+   * Reading the process-wide total causes a CPU cache miss, so a connection checks it only after
+   * allocating this many bytes.
+   */
   private static final int CHECK_BYTES = 256 << 10;
 
   final BufferAccount connection;

@@ -19,14 +19,14 @@ import org.slf4j.LoggerFactory;
  * Limits the network buffers of a process's incoming connections. Every call and connection
  * allocates through its own {@link BufferAccount}, so the count is exact.
  *
- * <p>Above three quarters of the direct memory, holders are evicted in this order: the stalled
- * ones, longest first; then the calls of the connection that holds the most, large and new ones
- * first. Old calls go last because they carry a client's other requests, and so that some of many
- * concurrent uploads finish. A connection is closed only if it is stalled itself. Peers are never
- * evicted.
+ * <p>Above three quarters of the direct memory, holders are evicted in this order: stalled holders,
+ * longest stall first; then the calls of the connection that holds the most, large and new calls
+ * first. Old calls are evicted last, because they carry a client's other requests, and so that at
+ * least some of many concurrent uploads finish. A connection is closed only if it is stalled
+ * itself. Peers are never evicted.
  *
- * <p>Pausing reads from a socket would not help: buffers are freed by its window updates and by the
- * rest of its partial messages.
+ * <p>Pausing reads from a socket would not help, because freeing buffers requires reading its
+ * window updates and the rest of its partial messages.
  *
  * <p>Thread-safe. The monitor is taken only above the limit.
  */
@@ -61,7 +61,10 @@ public final class NetworkBuffers {
   private final LogThrottle warnings;
   private final long limitBytes;
 
-  /** Evicted buffers are freed a little later. The rest is for peers and outgoing connections. */
+  /**
+   * Above the eviction limit, because evicted buffers are freed with a delay. The memory above the
+   * hard limit is reserved for peers and outgoing connections.
+   */
   private final long hardLimitBytes;
 
   public NetworkBuffers(long directBytes, Clock clock) {
@@ -81,7 +84,10 @@ public final class NetworkBuffers {
     return account;
   }
 
-  /** Closes a connection without the graceful shutdowns of TLS and HTTP/2, which wait for it. */
+  /**
+   * Closes a connection, skipping the graceful shutdowns of TLS and HTTP/2, which would wait for
+   * the client.
+   */
   public static void abort(Channel channel) {
     ChannelHandlerContext head = channel.pipeline().firstContext();
     var _ = head == null ? channel.close() : head.close();
@@ -114,7 +120,7 @@ public final class NetworkBuffers {
     for (BufferAccount connection : connections.keySet()) {
       freedBytes += collect(connection, holders);
     }
-    // Read last, so that what is freed meanwhile does not cost more calls.
+    // Read the total last, so that buffers freed meanwhile do not cause unnecessary evictions.
     long remaining = total.sum() - freedBytes;
     if (remaining <= limitBytes) {
       return;

@@ -57,7 +57,9 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
 
   @Override
   public void searchLog(SearchLogRequest request, StreamObserver<SearchLogResponse> observer) {
-    if (request.getSerializedSize() > REQUEST_BYTES_MAX) { // A compiled pattern is far larger.
+    if (request.getSerializedSize()
+        > REQUEST_BYTES_MAX) { // The limit is low because a compiled pattern takes far more memory
+                               // than its text.
       observer.onError(
           Status.INVALID_ARGUMENT
               .withDescription("the log search patterns exceed 16 KB")

@@ -101,7 +101,8 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Leaked connections dominate the sample, and either all of them have open calls or none does.
+   * Picks the idlest connection from the larger group in a sample: those with open calls, or those
+   * without. Leaked connections dominate the sample, and they all fall into the same group.
    */
   private Connection chooseVictim() {
     List<Connection> withCalls = new ArrayList<>();

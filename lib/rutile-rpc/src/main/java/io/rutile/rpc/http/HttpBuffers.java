@@ -23,7 +23,10 @@ record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
     return new HttpBuffers(new MemoryQuota(bytes), new MemoryQuota(bytes));
   }
 
-  /** A response counts as half of the quota at most, so that one of any size can be sent. */
+  /**
+   * The bytes to charge for a response. Capped at half of the quota, so that a response of any size
+   * can be sent.
+   */
   long chargeFor(HttpResponse response) {
     int length = response.body().length;
     return length <= FREE_RESPONSE_BYTES ? 0 : Math.min(length, responses.limitBytes() / 2);

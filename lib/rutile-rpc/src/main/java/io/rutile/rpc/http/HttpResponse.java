@@ -45,7 +45,9 @@ public record HttpResponse(
         out -> {
           JsonGenerator json = IndentedJson.WRITER.createGenerator(out);
           content.accept(json);
-          json.close(); // not after a failure, where it would complete the document
+          json
+              .close(); // Not in a finally block: after a failure, closing would make the truncated
+                        // document look complete.
         });
   }
 

@@ -20,7 +20,10 @@ final class RequestBody {
     return content.size();
   }
 
-  /** Copies the chunk, which would pin a whole network buffer. False if there is no room. */
+  /**
+   * Appends a copy of the chunk, since keeping the chunk would pin a whole network buffer. Returns
+   * false if the quota has no room.
+   */
   boolean tryAppend(ByteBuf chunk) {
     int length = chunk.readableBytes();
     if (size() + length > FREE_BYTES && !tryCharge(length)) {

@@ -41,10 +41,10 @@ public record MetadataCopy(
    * The latest state of PD that the store has observed.
    *
    * @param leaderId the last leadership that the store heard from, see {@link LeaderHistory}
-   * @param millis the physical part of the last timestamp that it got from that leader
-   * @param boundMillis above every timestamp that can have reached the store by now
-   * @param silentMillis the time since it last heard from PD
-   * @param highestId the highest store, region or peer ID that it has seen
+   * @param millis the physical part of the last timestamp that the store got from that leader
+   * @param boundMillis an upper bound on every timestamp that can have reached the store by now
+   * @param silentMillis the time since the store last heard from PD
+   * @param highestId the highest store, region or peer ID that the store has seen
    */
   public record Seen(
       long leaderId, long millis, long boundMillis, long silentMillis, long highestId) {}

@@ -25,7 +25,10 @@ public final class CallProxy {
   /** The flow-control window of a store's forwarded calls. */
   public static final int WINDOW_BYTES = 1 << 20;
 
-  /** A ready call's queue is not counted, and tiny messages take many times their size in it. */
+  /**
+   * The on-ready threshold of the outgoing call. It is small because the queue of a ready call is
+   * not accounted for, and queued tiny messages take many times their own size.
+   */
   private static final int READY_BYTES = 256;
 
   private CallProxy() {}
@@ -53,7 +56,8 @@ public final class CallProxy {
     if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
       call.request(1);
     } else {
-      // Until it has a connection, the onward call would keep a decoded message on the heap.
+      // Wait until the outgoing call is ready: without a connection, it would keep a decoded
+      // message on the heap.
       relay.requests.sent();
     }
     return new Requests<>(outgoing, relay);

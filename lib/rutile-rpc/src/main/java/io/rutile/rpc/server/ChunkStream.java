@@ -151,7 +151,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       return true;
     }
     if (!streams.tryAcquire(holder)) {
-      // At once rather than after the queued chunk: the client is filling the window.
+      // Fail immediately, without waiting for the queued chunk, because the client is filling the
+      // flow-control window.
       reportFailure(streams.refusal().asRuntimeException());
       return false;
     }
@@ -187,7 +188,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       return;
     }
     receivedChunk = true;
-    // Measuring a large message takes long enough for other event loops to inflate more.
+    // Reserve the encoded size first: while a large message is being measured, other event loops
+    // may inflate more messages.
     long held = memory.messageBytes(length, 0);
     if (memory.tryAcquire(held)) {
       enqueue(encoded, held);

@@ -46,8 +46,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   static final int FREE_CALLS = 4;
 
   /**
-   * When PD ends this stream, the Rust client waits forever unless its own half is reset too, as
-   * grpc-go does and grpc-java does not.
+   * When PD ends this stream, the Rust client waits forever unless the server also resets the
+   * client's half of the stream. grpc-go sends that reset, but grpc-java does not.
    */
   private static final String TSO_PATH = "/pdpb.PD/Tso";
 
@@ -216,7 +216,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
 
   void install(Channel channel) {
     grpc.decoder().frameListener(this);
-    grpc.setDiscardAfterReads(1); // or reads that end within frames grow the buffer to a megabyte
+    grpc.setDiscardAfterReads(
+        1); // Otherwise reads that end within a frame grow the buffer to a megabyte.
     http2.addListener(
         new Http2ConnectionAdapter() {
           @Override

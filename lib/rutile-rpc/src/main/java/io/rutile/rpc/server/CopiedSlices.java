@@ -7,8 +7,8 @@ import io.netty.channel.ChannelPromise;
 import io.rutile.rpc.netty.DirectMemory;
 
 /**
- * Copies the frames that Netty cuts from large responses. In a full socket's queue they would pin
- * their call's buffers, and evicting the call would not free those. Stateless.
+ * Copies the frames that Netty slices from large responses. While queued for a full socket, the
+ * slices would pin their call's buffers, and evicting the call would not free them. Stateless.
  */
 final class CopiedSlices extends ChannelOutboundHandlerAdapter {
   @Override

@@ -415,7 +415,10 @@ public final class OnePortServer implements AutoCloseable {
       return new OnePortServer(server, health, limit, late, virtualThreads);
     }
 
-    /** A message is on the heap before it can be refused, so it gets less than a large quota. */
+    /**
+     * The maximum message size. It may be below the quota, because a message is already on the heap
+     * before it can be refused.
+     */
     private int messageBytesMax(MemoryQuota limit) {
       long maxBytes = Math.min(limit.messageLimitBytes(), limit.limitBytes());
       return Math.clamp(maxBytes, 1, maxRequestBytes);

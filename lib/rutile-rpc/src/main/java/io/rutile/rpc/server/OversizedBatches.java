@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Discards the messages of a {@code BatchCommands} stream that exceed the server's limit, as they
  * arrive. gRPC would end the stream instead, which clients treat as a network error: they resend
- * the request for minutes, and lose all others on the stream each time.
+ * the request for minutes, and each time lose all other requests on the stream.
  *
- * <p>gRPC gets a small substitute with the same IDs and a {@link Stub} for each request, which the
- * service refuses one by one. It is a valid message, so it can be forwarded. Compressed messages
- * pass unchanged.
+ * <p>gRPC gets a small substitute message with the same IDs and a {@link Stub} for each request,
+ * and the service rejects those individually. The substitute is a valid message, so it can be
+ * forwarded. Compressed messages pass unchanged.
  *
- * <p><b>Flow control.</b> gRPC returns the substitute's bytes to the client's window, so that many
- * of the discarded bytes must be held back for it.
+ * <p><b>Flow control.</b> gRPC returns the substitute's bytes to the client's window, so this class
+ * withholds the same number of discarded bytes from its own window updates.
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -40,8 +40,9 @@ public final class OversizedBatches {
   /**
    * The placeholder for a discarded request.
    *
-   * @param command its field number
-   * @param excessiveBytes its size if it is too large by itself; 0 if only its message was
+   * @param command the command's field number
+   * @param excessiveBytes the request's size if it exceeds the limit by itself; 0 if only the whole
+   *     batch was too large
    */
   public record Stub(int command, long excessiveBytes) {
     /** Reads what follows {@link #STUB_TAG}. */

@@ -67,7 +67,7 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     }
   }
 
-  /** Holds the reservation meanwhile, which a cancellation would otherwise release. */
+  /** Retains the reservation while parsing, since a cancellation would otherwise release it. */
   private Q parseLarge(InputStream stream, CallMemory memory) throws IOException {
     memory.request.retain();
     Q request = null;
@@ -91,7 +91,8 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
   }
 
   /**
-   * Null as soon as the message no longer fits: it may be a thousand times its size on the wire.
+   * Returns null as soon as the inflated message exceeds the quota. It may be a thousand times
+   * larger than on the wire.
    */
   private static byte @Nullable [] inflate(InputStream stream, CallMemory memory)
       throws IOException {

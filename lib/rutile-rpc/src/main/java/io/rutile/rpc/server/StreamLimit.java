@@ -26,7 +26,7 @@ public final class StreamLimit {
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
   interface Holder {
-    /** Ends the stream and releases its place if it has waited for its client for that long. */
+    /** Ends the stream and releases its slot if it has waited that long for its client. */
     void evictIfIdle(long idleNanos);
   }
 

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * The responses of one call that the transport has not sent yet. They count against the server's
  * quota and against their connection's share of it, at most until the call ends.
  *
- * <p>A connection's share is as much as the quota has left. One connection can therefore hold about
- * half of the quota, and each further one half of the rest. Thread-safe.
+ * <p>A connection may hold as many bytes as remain free in the quota. One connection can therefore
+ * hold about half of the quota, and each further connection half of the rest. Thread-safe.
  */
 public final class UnsentResponses {
   static final Context.Key<UnsentResponses> KEY = Context.key("rutile-unsent-responses");

@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces the policy that this member has replicated, so it needs no leader.
+ * Enforces the access policy from this member's own replica, so it works without a leader.
  *
- * <p>The local copy counts once the member has replayed its log and is a voter, which a new member
- * becomes by catching up. Until then the client port allows only health checks, and the peer port,
- * through which the policy arrives, accepts any trusted certificate.
+ * <p>The local copy is used once the member has replayed its log and is a voter; a new member
+ * becomes a voter when it has caught up. Until then the client port allows only health checks, and
+ * the peer port, through which the policy arrives, accepts any trusted certificate.
  *
  * <p>Thread-safe.
  */

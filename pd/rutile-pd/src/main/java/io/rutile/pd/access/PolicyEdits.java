@@ -33,7 +33,7 @@ public final class PolicyEdits {
     return with(policy, without(rule, grant).toBuilder().addGrants(grant).build());
   }
 
-  /** Removes the grant for the same keys, and the rule with its last grant. */
+  /** Removes the grant for the same keys. Removing a rule's last grant also removes the rule. */
   public static Policy revoke(Policy policy, String name, Grant grant) {
     Rule rule = require(policy, name);
     Rule rest = without(rule, grant);

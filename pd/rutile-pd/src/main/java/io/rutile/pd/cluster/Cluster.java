@@ -354,7 +354,10 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Starts an order's operators, waiting for peer IDs if needed. Returns why it was refused. */
+  /**
+   * Starts the operators of an admin request, waiting for peer IDs if needed. Returns the reason if
+   * the request was rejected.
+   */
   public Optional<String> submit(AdminOperators.Order order) {
     return peerIds.retryIfExhausted(() ->
         schedule(

@@ -56,7 +56,10 @@ public final class ClusterLoop implements AutoCloseable {
   private long nextTickNanos;
   private long nextKeepAliveNanos;
 
-  /** As of the last keep-alive; those still there at the next one expire. */
+  /**
+   * The superseded regions as of the last keep-alive. Those that remain at the next keep-alive
+   * expire.
+   */
   private SupersededRegions superseded = SupersededRegions.NONE;
 
   public ClusterLoop(

@@ -6,16 +6,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns when the regions are about to outgrow the heap. They have no quota, because refusing a
- * heartbeat or a split would harm the cluster. They have a sixteenth of the heap, which the quotas
- * leave even at their peaks, and the unused part of the metadata quota.
+ * Warns when the region map is about to outgrow the heap. Regions have no quota, because refusing a
+ * heartbeat or a split would harm the cluster. They may use a sixteenth of the heap, which remains
+ * free even when all quotas are at their peaks, plus the unused part of the metadata quota.
  *
  * <p>Owned by: the housekeeping thread.
  */
 public final class RegionCapacity {
   private static final Logger LOG = LoggerFactory.getLogger(RegionCapacity.class);
 
-  /** With three peers, short keys and no buckets. */
+  /** The heap size of a region with three peers, short keys and no buckets. */
   private static final long REGION_BYTES = 1 << 10;
 
   private static final long WARNING_INTERVAL_NANOS = 600_000_000_000L;
@@ -39,7 +39,10 @@ public final class RegionCapacity {
     return (heapBytes / 16 + unused) / REGION_BYTES;
   }
 
-  /** Returns whether it logged the warning, which it does from 90% of the capacity. */
+  /**
+   * Logs a rate-limited warning if the region count has reached 90% of the capacity. Returns
+   * whether it logged.
+   */
   boolean check(long regions, long metadataBytes) {
     long capacity = regionsMax(metadataBytes);
     long now = clock.monotonicNanos();

@@ -51,7 +51,8 @@ final class RegionReports {
             seconds,
             report.getQueryStats(),
             known == null ? null : bucketsAfter(known, report.getRegion()));
-    // The region file holds the known metadata, so an equal copy would double it.
+    // Reuse the known metadata if it is equal: the region file keeps a reference to it, so a copy
+    // would double its memory.
     return new RegionInfo(
         known != null && known.meta().equals(report.getRegion())
             ? known.meta()
@@ -65,8 +66,9 @@ final class RegionReports {
   }
 
   /**
-   * 0 if the traffic cannot be given a rate. TiKV and earlier releases do not begin an interval
-   * when a peer becomes leader, so its first report would make a hot region look idle.
+   * The reporting interval, or 0 if no traffic rate can be derived from it. TiKV and earlier Rutile
+   * releases do not start a new interval when a peer becomes leader, so the new leader's first
+   * report would make a hot region look idle.
    */
   private static long intervalSeconds(RegionHeartbeatRequest report, @Nullable RegionInfo known) {
     long seconds =
@@ -78,16 +80,20 @@ final class RegionReports {
     return newLeader || seconds < 0 || seconds > MAX_INTERVAL_SECONDS ? 0 : seconds;
   }
 
-  /** A region that has just absorbed others reports its former size until it is measured again. */
+  /**
+   * Adds the sizes of the regions that were merged into this one. A merge target reports its former
+   * size until it is measured again.
+   */
   static RegionInfo withAbsorbed(RegionInfo region, RegionInfo known, RegionImage regions) {
     if (known.hasSameRange(region) || !region.encloses(known.startKey(), known.endKey())) {
       return region;
     }
-    // TiKV's report may include the others already.
+    // TiKV's report may already include the merged regions.
     long mib = Math.min(region.sizeMib(), known.sizeMib());
     long keys = Math.min(region.flow().keys(), known.flow().keys());
     for (RegionInfo part : regions.displacedBy(region)) {
-      // An empty region counts as 1 MiB, and many of them are still empty.
+      // An empty region counts as 1 MiB, but merging many empty regions must not add up to a
+      // nonzero size.
       mib += part.sizeMib() > 1 ? part.sizeMib() : 0;
       keys += part.flow().keys();
     }
@@ -108,7 +114,10 @@ final class RegionReports {
     return fit ? buckets : null;
   }
 
-  /** No correct store reports this, and clients that cache by epoch must never see it. */
+  /**
+   * Whether the report changes the key range without a new epoch version. No correct store reports
+   * that, and clients that cache by epoch must never see it.
+   */
   static boolean changesRangeWithinEpoch(RegionInfo known, RegionInfo report) {
     return known.isReported()
         && known.epoch().getVersion() == report.epoch().getVersion()

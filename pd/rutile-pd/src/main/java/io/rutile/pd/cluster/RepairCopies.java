@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects whether a new peer is waiting for the data of an under-replicated region. Stores then
- * stop pacing all snapshots, because a repair also queues behind the moves of other senders: at the
- * receiver, and for PD's limits.
+ * stop pacing all snapshots, not only those for the repair, because a repair also queues behind
+ * other senders' snapshots, both at the receiver and in PD's limits.
  *
- * <p>Every store heartbeat needs the answer, which takes a pass over all stores, so it is cached
- * for longer in a larger cluster. Thread-safe.
+ * <p>Every store heartbeat needs the result, and computing it takes a pass over all stores, so it
+ * is cached for longer in a larger cluster. Thread-safe.
  */
 final class RepairCopies {
   /** Well above max-pending-peer-count. A store with more is catching up, and gets no new peers. */

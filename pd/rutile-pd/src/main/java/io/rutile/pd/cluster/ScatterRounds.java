@@ -16,7 +16,9 @@ import java.util.Set;
  * on a virtual thread.
  */
 public final class ScatterRounds {
-  /** A region's ID and the reason for its failure, which retries hold for minutes. */
+  /**
+   * The memory for a region's ID and failure reason, which may be held for minutes during retries.
+   */
   private static final long REGION_BYTES = 192;
 
   private static final MemoryQuota IN_FLIGHT = new MemoryQuota(Share.REQUESTS.bytes() / 4);

@@ -12,9 +12,9 @@ import java.util.List;
  * The only regions in the replicated store: the bootstrap region, or the regions imported from the
  * PD that ran the cluster before. A leader without a region map starts from them.
  *
- * <p>They are never updated, so they are deleted once heartbeats have described the whole key space
- * and it no longer looks like them. Otherwise a member with an empty disk would bring them back
- * years later.
+ * <p>They are never updated, so they are deleted once heartbeats cover the whole key space and some
+ * region differs from its seed. Otherwise a member with an empty disk could restore the outdated
+ * regions years later.
  *
  * <p>Owned by: the housekeeping thread.
  */

@@ -8,8 +8,8 @@ import io.rutile.proto.metapb.Store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits on stores, whose records even a full PD accepts. Only growth is refused, so a store that
- * is already registered can always restart.
+ * Limits the number of stores and labels, since store records are exempt from PD's space quota.
+ * Only growth is refused, so a store that is already registered can always restart.
  */
 public final class StoreBounds {
   /** One per 512 KB of heap. */

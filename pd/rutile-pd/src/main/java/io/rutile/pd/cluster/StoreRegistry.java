@@ -130,9 +130,9 @@ public final class StoreRegistry {
   }
 
   /**
-   * Restores a store from a copy of metadata that PD has lost. For a known store, only irreversible
-   * states and the addresses of a later start are restored. Those addresses are not checked against
-   * the other stores, which may have moved too.
+   * Restores a store from a copy of metadata that PD has lost. If the store is already known, this
+   * restores only an irreversible state, or the addresses from a more recent start of the store.
+   * Those addresses are not checked for duplicates, because the other stores may have moved too.
    *
    * @throws ClusterException if another store has its address
    */

@@ -47,7 +47,10 @@ public final class ConfigStore {
     this.temporary = TemporaryConfig.parse(meta.get(paths.temporaryConfig()));
   }
 
-  /** A member of an earlier release cannot lead with a section that it does not know. */
+  /**
+   * Serializes the settings. Omits the {@code gc} section if it is unused, because a member of an
+   * earlier release cannot become leader if the stored settings have an unknown section.
+   */
   private byte[] stored(PdConfig config) {
     Map<String, Object> sections = new LinkedHashMap<>(config.toMap());
     if (!config.gc().isOn() && !gcOnAtStart) {

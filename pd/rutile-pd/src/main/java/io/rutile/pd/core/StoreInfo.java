@@ -193,7 +193,8 @@ public record StoreInfo(
   }
 
   /**
-   * PD only passes on the per-thread and per-operation statistics, so it can drop oversized ones.
+   * The statistics to keep. PD does not use the per-thread and per-operation statistics itself, so
+   * it drops them if they are too large.
    */
   private static StoreStats retained(StoreStats reported) {
     StoreStats stats = reported.toBuilder().clearPeerStats().build();

@@ -21,8 +21,8 @@ public record StoreSettings(
   public static final int TIKV_LIMIT = 15;
 
   /**
-   * How an unset limit is stored. Earlier releases read it as their default, and an explicit limit
-   * always has a decimal point.
+   * The stored form of an unset limit. Earlier releases read it as their default. It cannot be
+   * confused with an explicit limit, which always has a decimal point.
    */
   private static final String UNSET = String.valueOf(TIKV_LIMIT);
 

@@ -55,7 +55,10 @@ public final class SupersededRegions {
     return kept == tree ? this : new SupersededRegions(kept);
   }
 
-  /** A cheap precondition of coverage, so that a split into n regions does not cost n walks. */
+  /**
+   * A cheap necessary condition for {@link #isCovered}, so that a split into n regions does not
+   * walk the range n times.
+   */
   private static boolean hasNeighbors(RegionInfo added, RegionInfo old, RegionTree current) {
     boolean first = Bytes.compare(added.startKey(), old.startKey()) <= 0;
     boolean last = added.endKey().length == 0 || !old.endsAfter(added.endKey());
@@ -66,7 +69,7 @@ public final class SupersededRegions {
     return current.firstHole(old.startKey(), old.endKey()) == null;
   }
 
-  /** An ancestor that is still kept already covers the keys of {@code old}. */
+  /** Adds {@code old}, unless an ancestor that is still kept already covers its keys. */
   private static RegionTree add(RegionTree kept, RegionInfo old) {
     RegionTree changed = kept;
     for (RegionInfo other : kept.overlaps(old.startKey(), old.endKey())) {

@@ -38,7 +38,10 @@ public final class GcStates {
   /** The legacy service ID with which a backup holds back GC in the whole cluster. */
   private static final String NATIVE_BR = "native_br";
 
-  /** BR and TiCDC need barriers even when PD is full: it accepts this many, of this size. */
+  /**
+   * BR and TiCDC need barriers even when PD is full, so this many barriers of up to {@link
+   * #EXEMPT_BARRIER_BYTES} are exempt from the space quota.
+   */
   private static final int EXEMPT_BARRIERS_MAX = 2048;
 
   private static final int EXEMPT_BARRIER_BYTES = 1024;
@@ -158,7 +161,10 @@ public final class GcStates {
             "keyspace %s cannot switch to unified GC while %s", keyspace.getName(), reason));
   }
 
-  /** If both scopes have a barrier with the same ID, the copy covers both. */
+  /**
+   * If both scopes have a barrier with the same ID, the result has the lower timestamp and the
+   * later expiry.
+   */
   private void copyBarriers(GcScope from, GcScope to) {
     Map<String, GcBarrier> present = new LinkedHashMap<>();
     barriers(to).forEach(barrier -> present.put(barrier.id(), barrier));
@@ -530,8 +536,8 @@ public final class GcStates {
   public record ServiceSafePoint(String serviceId, long ttlSeconds, long minSafePoint) {}
 
   /**
-   * The legacy barrier API, with one safe point per service. One that comes too late is not an
-   * error: the caller detects it by comparing the returned safe point with its own.
+   * The legacy barrier API, with one safe point per service. A safe point below the txn safe point
+   * is not an error: the caller detects it by comparing the returned safe point with its own.
    */
   public ServiceSafePoint updateService(
       long keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
@@ -563,8 +569,8 @@ public final class GcStates {
   }
 
   /**
-   * A cluster backup holds back all keyspaces. The response has the highest txn safe point of any,
-   * so that the caller notices if it is too late for one of them.
+   * A cluster backup holds back GC in all keyspaces. The response has the highest txn safe point of
+   * any scope, so that the caller notices if GC has already passed its safe point in one of them.
    */
   private ServiceSafePoint updateGlobalService(String serviceId, long ttlSeconds, long safePoint) {
     long highest = 0;

@@ -14,18 +14,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the retention in time that is known to have passed. Subtracting it from the newest
- * timestamp would collect all history as soon as PD's wall clock jumped ahead.
+ * Measures the retention period in time that is known to have passed. Simply subtracting the
+ * retention from the newest timestamp would collect all history as soon as PD's wall clock jumped
+ * ahead.
  *
- * <p>Whatever the TSO gains between two rounds beyond the monotonic clock is a gap, and gaps do not
- * count toward the retention. A new leader cannot tell downtime from a jump, so everything since
- * its predecessor's last round is a gap as well. Gaps are replicated until the safe point's target
- * has passed them.
+ * <p>If the TSO advances more than the monotonic clock between two rounds, the excess is a gap, and
+ * gaps do not count toward the retention. A new leader cannot distinguish downtime from a clock
+ * jump, so the whole time since its predecessor's last round is also a gap. Gaps are kept in the
+ * replicated store until the safe point's target has passed them.
  *
  * <p>Owned by: the retention worker, during one leadership.
  */
 final class RetentionClock {
-  /** The TSO's milliseconds at the last round, then those at the start and end of each gap. */
+  /**
+   * Stores the TSO's physical time at the last round, followed by the start and end of each gap,
+   * all in milliseconds.
+   */
   static final String PATH = "/rutile/gc/tso-gaps";
 
   /** The TSO follows the wall clock in steps, and lags when PD is busy. */
@@ -46,7 +50,10 @@ final class RetentionClock {
     this.meta = meta.exempt();
   }
 
-  /** Returns a timestamp that was current at least {@code retention} before {@code now} was. */
+  /**
+   * Returns a timestamp that is older than {@code now} by at least {@code retention}, not counting
+   * gaps.
+   */
   long before(long now, Duration retention) {
     long nanos = clock.monotonicNanos();
     long nowMillis = TimeStamp.physicalMillis(now);

@@ -69,7 +69,8 @@ public final class AccessRoutes {
   }
 
   /**
-   * Without TLS anyone could plant a rule for later, so rules cannot be set up in advance either.
+   * Requires TLS, even to prepare rules in advance: without it, anyone could add a rule that takes
+   * effect later.
    */
   private static List<String> callerOf(HttpRequest request) {
     String chain = request.header(CallerChain.HEADER);

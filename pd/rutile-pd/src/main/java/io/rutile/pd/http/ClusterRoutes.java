@@ -63,7 +63,8 @@ public final class ClusterRoutes {
   }
 
   /**
-   * TiDB treats a 404 as success. Deleting succeeds, so that a table with affinity can be dropped.
+   * Rejects affinity groups explicitly, because TiDB treats a 404 as success. Deletion succeeds, so
+   * that a table with affinity can be dropped.
    */
   private static HttpResponse refuseAffinity(HttpRequest request) {
     if (request.query().containsKey("delete")) {
@@ -72,7 +73,7 @@ public final class ClusterRoutes {
     throw new HttpException(400, "affinity groups are not supported");
   }
 
-  /** Needs no store: TiDB Operator creates none until this succeeds. */
+  /** Works before bootstrap, because TiDB Operator creates no store until this request succeeds. */
   private static HttpResponse describe(LeaderSession session, HttpRequest request) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", Json.id(session.clusterId()));

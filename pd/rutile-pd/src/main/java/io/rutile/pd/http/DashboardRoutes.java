@@ -66,7 +66,8 @@ public final class DashboardRoutes {
         .get(API + "/health", leading.handler(DashboardRoutes::health))
         .get(API + "/heat", leading.scan(this::heat))
         .get(API + "/settings", leading.handler(DashboardRoutes::settings))
-        // Not a method reference, which would load Logback in programs that bring another one.
+        // Not a method reference, which would load Logback in programs that use another logging
+        // backend.
         .get(API + "/logs", new LogPage(() -> Logging.file()))
         .get(API + "/stores/{id}/{page}", leading.handler(servers::ofStore))
         .get(API + "/members/{name}/{page}", servers::ofMember);

@@ -92,7 +92,7 @@ public final class LeaderRedirect implements AutoCloseable {
       existing = client;
     }
     if (existing != null) {
-      existing.shutdownNow(); // or close() would wait for the probe of a frozen store
+      existing.shutdownNow(); // Otherwise close() would wait for a request to a frozen store.
       existing.close();
     }
   }
@@ -113,8 +113,8 @@ public final class LeaderRedirect implements AutoCloseable {
   }
 
   /**
-   * Rejects a request that was meant for another member. Its sender resolves the name for every
-   * request, so the connection can stay open.
+   * Rejects a request that was meant for another member. The sender resolves the host name again
+   * for every request, so the connection can stay open.
    */
   void checkReceiver(HttpRequest request) {
     String mismatch = check.refusal(request::header);

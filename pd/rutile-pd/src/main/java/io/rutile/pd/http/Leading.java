@@ -49,7 +49,10 @@ public final class Leading {
     HttpResponse answer(LeaderSession session, HttpRequest request);
   }
 
-  /** For a call whose working memory grows with stored data. Sending the body holds no permit. */
+  /**
+   * Wraps a call whose working memory grows with stored data, and runs it under a scan permit. The
+   * permit is not held while the body is sent.
+   */
   HttpHandler scan(Call call) {
     return handler((session, request) -> Scans.call(() -> call.answer(session, request)));
   }
@@ -84,8 +87,9 @@ public final class Leading {
   }
 
   /**
-   * For a response that any member can build, but whose callers assume that a 200 is the leader's
-   * view. As in PD, a header requests this member's own view, which needs no leader.
+   * Wraps a page that any member can build, but whose callers assume that a 200 response is the
+   * leader's view. As in TiKV's PD, a request header asks for this member's own view instead, which
+   * needs no leader.
    */
   HttpHandler unlessFollowerAllowed(Function<HttpRequest, HttpResponse> page) {
     HttpHandler ofLeader = handler((_, request) -> page.apply(request));
@@ -97,9 +101,9 @@ public final class Leading {
   }
 
   /**
-   * Waits out an election as PD does, because TiUP aborts on an error. That includes the time that
-   * the new leader takes to load its state. The dashboard allows followers, and learns immediately
-   * that there is no leader.
+   * Waits for an election to finish, as TiKV's PD does, because TiUP aborts on an error. The wait
+   * includes the time that the new leader takes to load its state. A request that allows followers,
+   * such as the dashboard's, does not wait if no leader is known.
    *
    * @return null unless this member is the leader
    */

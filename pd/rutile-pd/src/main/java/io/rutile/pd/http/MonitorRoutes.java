@@ -58,7 +58,7 @@ public final class MonitorRoutes {
                 (session, _) -> DashboardJson.response(LogBackupTask.readAll(session.meta()))));
   }
 
-  /** The lack of a leader is a finding too, not an error. */
+  /** Reports a missing leader as a finding, not as an error. */
   private HttpHandler findings() {
     HttpHandler fromLeader =
         leading.handler(

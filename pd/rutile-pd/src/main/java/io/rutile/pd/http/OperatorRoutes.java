@@ -90,7 +90,9 @@ public final class OperatorRoutes {
     return Json.streamed(Iterables.concat(pages).iterator());
   }
 
-  /** Only the loop may read an operator, so it describes a page at a time. */
+  /**
+   * Formats one page of operators on the cluster loop, which is the only thread that may read them.
+   */
   private static List<Object> shapePage(Cluster cluster, List<Operator> page, boolean objects) {
     return cluster.schedule(_ ->
         page.stream()

@@ -44,7 +44,8 @@ final class SpooledBody extends OutputStream {
 
   /**
    * @param directories creates an empty private directory
-   * @param limitBytes for all files together; a body that has the disk to itself may exceed it
+   * @param limitBytes the limit for all files together; a single body may exceed it if no other
+   *     body has a file
    */
   record Disk(Supplier<Path> directories, long limitBytes, AtomicLong usedBytes) {}
 
@@ -53,7 +54,7 @@ final class SpooledBody extends OutputStream {
   private @Nullable FileChannel file;
   private long fileBytes;
 
-  /** Kept because the JSON generator wraps what a write throws. */
+  /** Kept because the JSON generator wraps the exceptions that a write throws. */
   private @Nullable HttpException refusal;
 
   private SpooledBody(Disk disk) {
@@ -164,7 +165,7 @@ final class SpooledBody extends OutputStream {
     }
   }
 
-  /** Starts to compress once the body is too long to be sent as it is. */
+  /** Starts compressing once the body is too long to be buffered uncompressed. */
   private static final class Compressor extends OutputStream {
     private static final int PLAIN_BYTES_MAX = 16 << 10;
 

@@ -11,9 +11,10 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A field of a JSON document that its reader would skip. Newer clients may send fields that this
- * release does not know, so those are tolerated. A near miss of a known field is a typo, and
- * skipping it would apply something other than what was meant: a rule without its constraints.
+ * A field of a JSON document that the parser would ignore. Newer clients may send fields that this
+ * release does not know, so unknown fields are tolerated. But a name that resembles a known field
+ * is treated as a typo, since ignoring it would change the meaning: for example, a rule would lose
+ * its constraints.
  *
  * @param line counted from 1
  * @param meant the known field that it resembles, if any

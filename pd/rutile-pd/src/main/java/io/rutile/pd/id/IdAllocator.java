@@ -15,10 +15,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The stored counter may come from an old copy of PD's data, and a duplicate ID makes stores
  * destroy a region. So a starting PD asks the stores for their highest IDs ({@link
- * #continueAfter}). Two more defenses cover stores that are down or do not support that. A leader
- * skips {@link #IDS_PER_DOWNTIME_MILLI} for the time since its data last had a leader, which for a
- * copy is its age. And when a store reports an ID that this history never allocated, the counter
- * moves {@link #MARGIN} beyond it, which covers bursts above that rate.
+ * #continueAfter}). Two more defenses cover stores that are down or do not support that request.
+ * First, a new leader skips {@link #IDS_PER_DOWNTIME_MILLI} IDs for each millisecond since its data
+ * last had a leader; for a restored copy, that is the copy's age. Second, when a store reports an
+ * ID that this PD never allocated, the counter moves {@link #MARGIN} beyond that ID, which covers
+ * bursts above the assumed rate.
  *
  * <p>Thread-safe.
  */
@@ -33,7 +34,9 @@ public final class IdAllocator {
 
   static final long MARGIN = 10_000_000;
 
-  /** No allocator gets this far. Following such an ID could exhaust the counter. */
+  /**
+   * No allocator reaches this value. Skipping past a higher reported ID could exhaust the counter.
+   */
   private static final long MAX_CREDIBLE = 1L << 62;
 
   private final MetaKv meta;
@@ -96,7 +99,7 @@ public final class IdAllocator {
       floor.accumulateAndGet(incomplete ? highest + MARGIN : highest, Math::max);
     }
     if (incomplete) {
-      allocate(); // so that the next leader starts above it too
+      allocate(); // Persists the new floor, so that the next leader also starts above it.
     }
   }
 

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies {@code force-new-cluster} at most once. Left behind in a file or script, the setting
- * would remove the members that have joined since, on every restart. So the identity file records
- * that it was applied, and it is ignored until the member has started without it.
+ * Applies {@code force-new-cluster} at most once. If the setting were left in a file or script,
+ * every restart would remove the members that have joined since. So the identity file records that
+ * it was applied, and the setting is ignored until the member has started once without it.
  */
 public final class ForcedStart {
   private static final Logger LOG = LoggerFactory.getLogger(ForcedStart.class);

@@ -36,7 +36,9 @@ public final class KnownMembers implements PeerTransport {
     this.saved = Objects.requireNonNull(file.load());
   }
 
-  /** Whether the member has participated in its group, which is the only way to get client URLs. */
+  /**
+   * Whether the member has participated in its group. Its record gets client URLs only by doing so.
+   */
   static boolean hasRun(MemberIdentity identity) {
     return identity.getContactsList().stream()
         .anyMatch(

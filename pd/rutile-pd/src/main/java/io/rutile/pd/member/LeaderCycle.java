@@ -75,7 +75,7 @@ public final class LeaderCycle implements AutoCloseable {
   /** This term's oracle, set even before it serves. */
   private @Nullable Timestamps started;
 
-  /** Whether this process has yet to see a leader, so that its data may be an old copy. */
+  /** Whether this process has not seen a leader yet, in which case its data may be an old copy. */
   private boolean coldStart = true;
 
   /**
@@ -127,8 +127,8 @@ public final class LeaderCycle implements AutoCloseable {
   }
 
   /**
-   * Whether this member has been elected, and is loading the cluster's state. False once that keeps
-   * failing.
+   * Whether this member has been elected and is loading the cluster's state. False if loading has
+   * failed repeatedly.
    */
   public boolean isLoading() {
     return loading;

@@ -15,17 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a second cluster that was created by accident. The first member of a cluster that grew by
- * joins creates one if it restarts on an empty volume, and finds out only when the others dial it.
+ * Stops a second cluster that was created by accident. If the first member of a cluster that grew
+ * by joins restarts on an empty volume, it creates a new cluster, and notices only when the other
+ * members connect to it.
  *
  * <p>An unrelated cluster may list the same name and peer URL. So the member stops only if this
- * process created its cluster from scratch, and it has no store and no other member. Otherwise it
- * logs a warning. The keys of etcd clients prove nothing, since clients of the first cluster write
- * here too.
+ * process created its cluster from scratch, and that cluster has no store and no other member.
+ * Otherwise it logs a warning. Keys written by etcd clients do not show that the new cluster is
+ * intended, since clients of the original cluster also write to it.
  *
- * <p>A marker file keeps the member from starting again: the others stop dialing once the operator
- * deletes it there, and a member with data ignores {@code --join}. The file is named after the
- * member ID, so it does not affect files that are restored beside it.
+ * <p>A marker file keeps the member from starting again. It is needed because the other members
+ * stop connecting once the operator removes this member from their cluster, and a member with data
+ * ignores {@code --join}. The file is named after the member ID, so it does not affect a member
+ * whose files are restored into the same directory.
  *
  * <p>Thread-safe.
  */

@@ -56,7 +56,8 @@ public final class MemberFiles {
 
   /**
    * @throws CorruptionException if some of the files are lost, or the identity is corrupt
-   * @throws MetaStoreException MEMBER if the whole Raft log is missing, as an unmounted one is
+   * @throws MetaStoreException MEMBER if the whole Raft log is missing, for example because its
+   *     volume is not mounted
    */
   public static void requireComplete(Path directory) {
     MemberIdentity identity = MemberSetup.identityFile(directory).load();

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Publishes this member's name and URLs to the replicated member list. It retries with each leader
  * until the record is current, on its own virtual thread.
  *
- * <p>The peer URL is published only once per start. After that it belongs to the operator, who
- * changes it before moving the member.
+ * <p>The peer URL is published only once per start, so that it does not overwrite a change that the
+ * operator makes before moving the member.
  */
 public final class MemberPublisher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPublisher.class);

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning while this member does not count toward the quorum. Receiving a leader's
- * heartbeats proves too little, so the check is a linearizable read, which needs both directions
- * and a current log.
+ * heartbeats does not prove that it counts, so the check is a linearizable read, which needs
+ * connectivity in both directions and an up-to-date log.
  *
  * <p>Owned by: its timer thread.
  */

@@ -7,14 +7,14 @@ import java.util.Set;
 
 /**
  * Remembers the corruption that one store reports. A repair may take only seconds, but the disk
- * that caused it stays suspect, so it is shown for a day.
+ * stays suspect, so the corruption is shown for a day.
  *
  * <p>Owned by: the health check's thread.
  */
 final class CorruptionWatch {
   private static final long MEMORY_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
 
-  /** Longer than a repair takes to remove its next replica, unless PD is refusing to. */
+  /** Longer than a repair takes to remove its next replica, unless PD refuses the removal. */
   private static final long STUCK_TICKS = Duration.ofMinutes(5).dividedBy(Probe.TICK);
 
   private static final int CAUSES_MAX = 8;

@@ -12,11 +12,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether GC makes progress. The age of the safe point is no indicator, because it trails
- * by a retention that PD may not know, and a cluster without transactions needs no GC at all.
+ * Detects whether GC makes progress. The age of the safe point does not show that: the safe point
+ * trails by a retention period that PD may not know, and a cluster without transactions needs no GC
+ * at all.
  *
  * @param safePointMillis the newest GC safe point of any keyspace; 0 if GC has never run
- * @param blocker the oldest hold that a safe point has reached
+ * @param blocker the oldest barrier or transaction that is holding back a safe point
  * @param hasTidb whether a TiDB server is registered
  */
 record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean hasTidb) {

@@ -32,8 +32,8 @@ final class HealthCheck {
   private static final int SURVEY_TICKS = 4;
 
   /**
-   * A larger map is read less often while it is healthy. A change in the outages is still surveyed
-   * at once.
+   * A healthy map is surveyed at most once per tick for every this many regions. A change in the
+   * outages still triggers a survey immediately.
    */
   private static final int REGIONS_PER_TICK = 25_000;
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Probe {
   static final Duration TICK = Duration.ofMillis(500);
 
-  /** Three seconds, during at least two of which a request has been outstanding. */
+  /** Three seconds. A request has been outstanding for at least two of them. */
   static final int SILENT_TICKS = 6;
 
   private static final String NO_ANSWER = "no answer";

@@ -126,7 +126,10 @@ final class Recorder {
         .forEach(timeline::add);
   }
 
-  /** A store's first total counts too: it may have been written to just before this leadership. */
+  /**
+   * Whether any store's prewrite count has grown. A store's first total also counts, since it may
+   * include writes from just before this leader term.
+   */
   private boolean hasNewWrites(Map<Long, LoadTotals> totals) {
     boolean written = false;
     for (Map.Entry<Long, LoadTotals> store : totals.entrySet()) {

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * How the monitor reaches the other servers: only at the addresses that they registered.
+ * How the monitor reaches the other servers. It uses only the addresses that they registered.
  *
- * @param scheme of the stores' status ports, which have certificates when PD has
+ * @param scheme the URL scheme of the stores' status ports, which use TLS if PD does
  * @param self the name of this member
  */
 public record Servers(Fetcher fetcher, String scheme, String self, Supplier<List<Member>> members) {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /** Builds the findings about one store. */
 final class StoreFindings {
-  /** More than a heartbeat can have spent in retries. */
+  /** Longer than retries can delay a heartbeat. */
   private static final long SKEW_MILLIS = 60_000;
 
   private final StoreWatch watch;

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * Assesses one store from probes of its status port and from its heartbeats.
  *
  * <p>Heartbeats are ten seconds apart, so only the probe can detect a failure quickly. But a
- * firewall or a wrong address silences the probe too. A heartbeat that arrives while the probe is
- * silent reveals that, and only heartbeats are then used until the store answers again. Any HTTP
- * reply counts as an answer, since TiKV and earlier releases have no vitals. A store assesses its
- * own disks; if it does not, its slow score is used.
+ * firewall or a wrong address also makes the probe fail. If a heartbeat arrives while the probe
+ * gets no response, only heartbeats are used until the store answers a probe again. Any HTTP reply
+ * counts as an answer, since TiKV and earlier releases serve no vitals. If a store does not report
+ * the state of its disks, its slow score is used.
  *
  * <p>Owned by: the health check's thread.
  */
@@ -86,8 +86,9 @@ final class StoreWatch {
   }
 
   /**
-   * @param probesWork whether any store has answered. If so, a store that is silent from the start
-   *     has more likely failed along with the previous PD leader than been firewalled.
+   * @param probesWork whether any store has answered a probe. If so, a store that has never
+   *     answered is more likely to have failed together with the previous PD leader than to be
+   *     behind a firewall.
    */
   StoreCondition condition(boolean probesWork) {
     long limit = probesWork && !probeIsBlind ? Probe.SILENT_TICKS : DISCONNECT_TICKS;

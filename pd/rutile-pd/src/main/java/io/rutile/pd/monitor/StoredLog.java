@@ -27,7 +27,10 @@ record StoredLog<T>(String name, Class<T> type, int capacity) {
                 .build());
   }
 
-  /** Oldest first. A record that cannot be parsed is skipped: history is not worth failing for. */
+  /**
+   * Returns the records, oldest first. A record that cannot be parsed is skipped, since the history
+   * is only informational.
+   */
   List<T> read(MetaKv meta) {
     return meta.prefix(ROOT + name + "/").stream()
         .sorted(Comparator.comparingLong(KeyValue::getModRevision))

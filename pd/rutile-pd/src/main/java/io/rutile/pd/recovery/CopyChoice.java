@@ -15,16 +15,20 @@ import java.util.TreeMap;
 
 /**
  * Selects the source of each lost key: its newest copy that is not corrupt, or else its newest
- * corrupt one. A region on unreadable data could never be replicated.
+ * corrupt copy. A region created on unreadable data could never be replicated.
  *
- * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So a
- * quarantined copy loses to an older one only once its store has failed to read it. A winner is
- * also read if its rival is quarantined, and in any case while there are few.
+ * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So an
+ * older copy is preferred to a quarantined one only after the store has failed to read the
+ * quarantined copy. The chosen copy is also verified by reading if a competing copy is quarantined,
+ * or if its store has had few ranges to verify so far.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class CopyChoice {
-  /** Per store. Reading all of a large store in search of unknown corruption would take hours. */
+  /**
+   * The number of ranges per store that are verified without a sign of corruption. Verifying all of
+   * a large store would take hours.
+   */
   private static final int UNSUSPECTED_CHECKS = 32;
 
   /** What one store has reported during this recovery. */
@@ -73,7 +77,10 @@ final class CopyChoice {
     return sources;
   }
 
-  /** By store, the ranges to read before they may win over another store's copy. */
+  /**
+   * Returns, by store, the ranges that must be verified before they are chosen over another store's
+   * copy.
+   */
   Map<Long, List<KeyRange>> checks(List<KeyRange> gaps, List<Copy> copies) {
     Map<Long, List<KeyRange>> checks = new TreeMap<>();
     for (RangeSource source : choose(gaps, copies)) {
@@ -108,7 +115,7 @@ final class CopyChoice {
     return ranges;
   }
 
-  /** Describes each copy that loses to an older one because it is corrupt. */
+  /** Describes each corrupt copy that is passed over for an older one. */
   List<String> sacrifices(List<KeyRange> gaps, List<Copy> copies) {
     List<Copy> corrupt =
         copies.stream()

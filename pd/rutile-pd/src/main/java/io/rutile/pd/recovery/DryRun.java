@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The intersection of all rounds of a dry run's reports. Scheduling and splits continue meanwhile,
- * and stores report at different times, so each round misses the leaders of a few healthy regions.
- * Waiting for those would never end. Guarded by the lock of {@link UnsafeRecovery}.
+ * The intersection of the reports from all rounds of a dry run. Scheduling and splits continue
+ * during a dry run, and stores report at different times, so each round misses the leaders of a few
+ * healthy regions. A round that has all of them might never occur. Guarded by the lock of {@link
+ * UnsafeRecovery}.
  */
 final class DryRun {
   private final long firstNanos;

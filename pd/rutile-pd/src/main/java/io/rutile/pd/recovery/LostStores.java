@@ -26,7 +26,10 @@ final class LostStores {
     return Set.copyOf(named);
   }
 
-  /** Such a store never sends a report, and its heartbeat would end the recovery if it is named. */
+  /**
+   * A rebuilding store never sends a recovery report. If it were named as failed, its heartbeat
+   * would abort the recovery.
+   */
   private static void checkNoneRebuilding(ClusterImage image) {
     for (StoreInfo store : image.liveStores()) {
       if (store.isUp()
@@ -42,9 +45,10 @@ final class LostStores {
   }
 
   /**
-   * A store that is only disconnected may come back, so it is neither given up nor awaited. A
-   * store's silence includes PD's own downtime, so it proves nothing to a new leader, unless all of
-   * it falls within its term.
+   * Auto-detects the failed stores. A store that is disconnected but not yet down may come back, so
+   * the request is rejected instead of treating the store as failed or waiting for it. The time
+   * since a store's last heartbeat includes PD's own downtime, so a new leader trusts it only if
+   * that heartbeat arrived during its own term, or once stores have had time to reconnect.
    */
   private static Set<Long> downStores(ClusterImage image, long leadingNanos) {
     long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();

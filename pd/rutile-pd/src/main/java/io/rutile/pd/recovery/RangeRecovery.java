@@ -23,11 +23,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
  * its log and keeps its rows as a remnant. Once a range has no peers left, each of its keys gets a
  * new region on the store with the {@linkplain CopyChoice best} remnant. No step deletes rows, and
- * each follows from the latest reports alone, so an interrupted recovery can simply be run again.
+ * each step depends only on the latest reports, so an interrupted recovery can simply be run again.
  *
- * <p>A region that has a quorum gets time to elect a leader, finish a merge or catch a member up.
- * Replacing it after that is safe too, since the best log of a quorum has every acknowledged write.
- * A region that has a quorum without its lagging member loses only that member.
+ * <p>A region that has a quorum gets time to elect a leader, finish a merge or bring a lagging
+ * member up to date. Replacing the region after that time is also safe, since the most up-to-date
+ * log in a quorum has every acknowledged write. If a region has a quorum without its lagging
+ * member, only that member is removed.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
@@ -38,7 +39,10 @@ final class RangeRecovery {
   /** Bounds a heartbeat response, and the work that one step gives a store. */
   private static final int ACTIONS_PER_STORE = 8192;
 
-  /** Clients may have cached versions that only the lost stores knew. */
+  /**
+   * Added to the highest known epoch version, because clients may have cached versions that only
+   * the lost stores knew.
+   */
   static final long VERSION_MARGIN = 1000;
 
   /** What the stores do next; without plans, they only report again. */
@@ -85,7 +89,8 @@ final class RangeRecovery {
   /** Whether regions are still within their time to recover by themselves. Call once a step. */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
     awaited = survey.occupants();
-    // The wait for a lagging member must not use up the time for an election.
+    // Restart the grace period of a region that has just stopped working, so that time spent
+    // waiting for a lagging member does not count against its election.
     worked.stream()
         .filter(region -> !survey.working().contains(region))
         .forEach(recoverableSinceNanos::remove);
@@ -145,8 +150,8 @@ final class RangeRecovery {
     if (justStopped) {
       return new Step(RecoveryStage.STOP_PEERS, stops(survey));
     }
-    // A report of that step may predate another store's stop, and so miss a merge that won the
-    // race.
+    // Wait one more round after stopping peers. One store's report may predate another store's
+    // stop, and so miss a merge that completed before that stop.
     Map<Long, RecoveryPlan> creates = stopped ? Map.of() : creates(survey, reports);
     return creates.isEmpty() ? WAIT : new Step(RecoveryStage.CREATE_REGION, creates);
   }

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 record RangeSource(KeyRange range, @Nullable Copy copy) {
   /** A copy of a region's data on one store. */
   record Copy(long storeId, Remnant rows) {
-    /** Every split or merge raises the version, and one version of a key has one Raft log. */
+    /**
+     * Orders copies from oldest to newest. Every split or merge raises the epoch version, and
+     * copies of a key with the same version share one Raft log.
+     */
     static final Comparator<Copy> AGE =
         Comparator.<Copy>comparingLong(copy -> copy.rows.getRegion().getRegionEpoch().getVersion())
             .thenComparingLong(copy -> copy.rows.getTerm())

@@ -62,14 +62,18 @@ final class RangeSurvey {
     }
     reports.forEach((store, report) -> {
       report.getRanges().getChangingList().stream().filter(this::isInGap).forEach(occupants::add);
-      // Their ranges are unknown, and late snapshots could revive a replaced region.
+      // Stop the uninitialized peers of regions that do not work: their ranges are unknown, and a
+      // late snapshot could revive a replaced region.
       report.getRanges().getUninitializedList().stream()
           .filter(region -> !working.containsKey(region))
           .forEach(region -> strand(region, store));
     });
   }
 
-  /** The members that need a snapshot, or have missed a split and so hold rows of a gap. */
+  /**
+   * The members that need a snapshot, or that have missed a split and so hold rows in an unserved
+   * range.
+   */
   private List<Long> behind(ReportedPeer leader) {
     List<Long> ids = new ArrayList<>(leader.report().getPendingPeersList());
     for (Peer member : leader.region().getPeersList()) {

@@ -40,7 +40,10 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
     meta.exempt().commit(txn.build());
   }
 
-  /** Paused tasks have one too. Before the first checkpoint, the task's start ts is used. */
+  /**
+   * The task's global checkpoint, which paused tasks also have. Before the first checkpoint,
+   * returns the task's start ts.
+   */
   private long checkpoint(KeyValue task) {
     String name = task.getKey().toStringUtf8().substring(TASKS.length());
     byte[] stored = meta.get(CHECKPOINTS + name + "/central_global");

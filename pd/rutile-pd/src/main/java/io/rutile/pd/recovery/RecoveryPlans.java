@@ -78,8 +78,8 @@ final class RecoveryPlans {
         throw RecoveryException.stuck("unexpected commit merge state of region " + peer.regionId());
       }
       ReportedPeer best = survey.bestPeer(peer.region());
-      // A plan has one list of failed stores, so a region that needs another waits for a later
-      // step.
+      // A plan has only one list of failed stores, so a region that needs a different list waits
+      // for a later step.
       Set<Long> vacated = survey.vacatedStores(best.region());
       if (!vacatedByStore.computeIfAbsent(best.storeId(), _ -> vacated).equals(vacated)) {
         continue;

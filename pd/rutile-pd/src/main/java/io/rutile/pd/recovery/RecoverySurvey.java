@@ -186,8 +186,9 @@ final class RecoverySurvey {
   }
 
   /**
-   * A survivor that was down may still list a peer that has since moved to a lost store. A missing
-   * peer is gone for good unless its store has an older region that may yet split it off.
+   * Whether the peer has permanently left its store. A survivor that was down may still list a peer
+   * that has since moved to a lost store. A missing peer counts as gone unless its store has an
+   * outdated region that may still create it by a split.
    */
   private boolean hasLeft(Region region, Peer peer) {
     if (!isValid(region.getId()) || !isMissing(region.getId(), peer)) {

@@ -14,13 +14,15 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides which remnants (the data of removed peers) a store may delete. Every key must belong to a
- * region that is at least as new, with a majority of caught-up voters on other stores that have
- * sent a heartbeat since the remnant was left, not all of them corrupt. The map alone is not
- * enough, since it outlives lost stores.
+ * Decides which remnants (the data of removed peers) a store may delete. Every key of the remnant
+ * must belong to a region that is at least as new and has a live majority on other stores. A voter
+ * counts toward that majority if it is caught up and its store has sent a heartbeat since the
+ * remnant was created, and at least one such voter must be intact. The region map alone is not
+ * enough, since it still lists the peers of lost stores.
  *
- * <p>It also outlives a region whose peers a recovery has stopped. Their stores are alive, and
- * would vouch for each other, so a store that the map lists as a caught-up voter keeps its data.
+ * <p>The map also still lists a region whose peers a recovery has stopped. Those peers' stores are
+ * alive, so each would count the others as a live majority. Therefore a store that the map lists as
+ * a caught-up voter keeps its data.
  */
 final class RemnantRelease {
   private final ClusterImage image;
@@ -61,8 +63,10 @@ final class RemnantRelease {
   }
 
   /**
-   * Only its first snapshot shows that all rows of a recovered region can be read. A quarantined
-   * remnant may be keeping that snapshot out, so {@link CopyChoice} has had the rows read instead.
+   * Whether a recovered region still has only one voter. Only its first snapshot proves that all
+   * its rows can be read, so the remnant is kept until then. A quarantined remnant is exempt,
+   * because it may be blocking that snapshot; in that case {@link CopyChoice} has verified the rows
+   * instead.
    */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
     return region.epoch().getVersion()

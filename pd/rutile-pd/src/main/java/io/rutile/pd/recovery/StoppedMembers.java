@@ -6,8 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Removes the peers that a recovery has stopped from regions that kept working. No checker would,
- * since their stores are up. Guarded by the lock of {@link UnsafeRecovery}.
+ * Removes the peers that a recovery has stopped from regions that kept working. The checkers would
+ * not remove them, since their stores are up. Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class StoppedMembers {
   private final RecoveryCluster cluster;

@@ -79,7 +79,10 @@ public final class UnsafeRecovery {
   private long deadlineNanos;
   private @Nullable String failure;
 
-  /** A recovery has stopped to save a last copy, which a new peer on its store would destroy. */
+  /**
+   * Whether a recovery was aborted to protect the last copy of some keys. Scheduling then stays
+   * halted, because a new peer on that store would destroy the copy.
+   */
   private boolean guardsLastCopy;
 
   /** The reports received in this step. {@link #silent} has the live stores yet to report. */
@@ -109,7 +112,10 @@ public final class UnsafeRecovery {
     this.leadingSinceNanos = clock.monotonicNanos();
   }
 
-  /** A dry run may wait long for a silent store, and must not hold up the cluster meanwhile. */
+  /**
+   * Splits are refused during a recovery, but not during a dry run, which may wait a long time for
+   * an unresponsive store.
+   */
   public boolean refusesSplits() {
     lock.lock();
     try {
@@ -222,7 +228,8 @@ public final class UnsafeRecovery {
       if (!stage.isRunning()) {
         return null;
       }
-      // Before any store can act on the plan. If this fails, the next heartbeat tries again.
+      // Record the gap before any store can act on the plan. If this fails, the next heartbeat
+      // tries again.
       affected.recordGap(cluster);
       return planFor(storeId);
     } finally {
@@ -337,7 +344,7 @@ public final class UnsafeRecovery {
   private boolean enterChecks(RangeRecovery recovery, List<KeyRange> gaps) {
     Map<Long, RecoveryPlan> checks = recovery.checks(gaps, reports);
     if (!checks.isEmpty()) {
-      planShown = false; // the results may change it
+      planShown = false; // The results of the checks may change the plan.
       enter(RecoveryStage.CHECK_COPIES, checks);
     }
     return !checks.isEmpty();

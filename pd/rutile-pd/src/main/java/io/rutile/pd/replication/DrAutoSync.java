@@ -12,13 +12,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>sync: a commit needs both data centers. If one fails and a majority remains, the next state
- *       is async_wait. If one has only corrupt voters of a region, it is sync_recover, since async
- *       would keep the new replica from that data center.
- *   <li>async_wait: once all surviving stores have acknowledged this state, the next is async.
+ *       is async_wait. If all of a region's voters in one data center are corrupt, the next state
+ *       is sync_recover, because async would prevent a replacement replica in that data center.
+ *   <li>async_wait: once all surviving stores have acknowledged this state, the next state is
+ *       async.
  *   <li>async: a commit needs only a majority. Once both data centers are back, the next state is
  *       sync_recover.
- *   <li>sync_recover: new commits need both again. Once all stores have acknowledged this state and
- *       every region has then caught up, the next is sync.
+ *   <li>sync_recover: new commits need both data centers again. Once all stores have acknowledged
+ *       this state and every region has then caught up, the next state is sync.
  * </ul>
  */
 final class DrAutoSync {

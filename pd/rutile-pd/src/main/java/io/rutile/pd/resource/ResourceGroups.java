@@ -46,9 +46,9 @@ public final class ResourceGroups {
   private static final double INITIAL_TOKENS = 500_000;
 
   /**
-   * Any keyspace ID has an implicit default group, which the space quota does not count. Beyond
-   * this many accounts, such a group goes without one: it is unlimited, so it loses only
-   * statistics.
+   * Every keyspace ID has an implicit default group, which the space quota does not count. Beyond
+   * this many accounts, an implicit group gets no account. Such a group has no rate limit, so only
+   * its statistics are lost.
    */
   static final long ACCOUNTS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
 

@@ -5,9 +5,9 @@ import java.util.Map;
 
 /**
  * A resource group's token bucket, shared by its clients. Each client gets an equal share of the
- * fill rate, and what one does not need goes to those that want more. A client that requests more
- * than it has borrows what will accrue during its period, to be spent over that period. However
- * large its debt, it still gets half its rate, so that its users never starve.
+ * fill rate, and unused shares go to the clients that want more. A client that requests more tokens
+ * than it has borrows those that will accrue during its request period, and must spend them over
+ * that period. Regardless of its debt, it still gets half its rate, so that its users never starve.
  *
  * <p>Not thread-safe: guarded by its group.
  */

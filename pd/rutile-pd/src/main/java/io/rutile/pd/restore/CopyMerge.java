@@ -32,12 +32,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Merges the state that must never regress from a store's copy of the metadata: IDs, timestamps,
- * the access policy, keyspaces, GC safe points, and added, moved or removed stores. Each only moves
- * forward, so copies may arrive in any order, late or twice. PD keeps its own settings, because a
- * late copy would undo an operator's changes; those that differ are logged.
+ * the access policy, keyspaces, GC safe points, and added, moved or removed stores. Each of these
+ * only moves forward, so copies may arrive in any order, late or twice. PD keeps its own settings,
+ * because a late copy would undo an operator's changes; settings that differ are logged.
  *
- * <p>If the copy shows that PD has lost history, the store may have missed its last seconds. IDs of
- * all kinds then get a margin, and GC pauses, since barriers and {@code gc.retention} may be stale.
+ * <p>If the copy shows that PD has lost history, the copy itself may lack the last seconds of that
+ * history. All ID counters then skip a safety margin, and GC pauses, since barriers and {@code
+ * gc.retention} may be stale.
  *
  * <p>Used by one thread of the leader at a time; blocks on commits.
  */
@@ -124,7 +125,8 @@ public final class CopyMerge {
     records(copy, paths.storePrefix(), Store.parser())
         .forEach(store -> stores.put(store.getId(), store));
     for (StoreInfo known : session.cluster().image().liveStores()) {
-      // A copy that lists only the successor is from after the tombstone was removed.
+      // If the copy lacks this store but has a later one at the same address, this store was
+      // removed and its tombstone deleted.
       if (!stores.containsKey(known.id())
           && stores.tailMap(known.id()).values().stream()
               .anyMatch(later -> later.getAddress().equals(known.meta().getAddress()))) {

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class Rebuild {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
-  /** A store without contact to PD for this long has lost all of PD, not just its leader. */
+  /** If a store has not reached PD for this long, all of PD is gone, not just its leader. */
   private static final Duration SILENCE = Duration.ofSeconds(10);
 
   private Rebuild() {}
@@ -125,9 +125,7 @@ public final class Rebuild {
         .orElseThrow();
   }
 
-  /**
-   * The TSO window shows the age of the key-value pairs, which are older than the rest of a copy.
-   */
+  /** The TSO window dates a copy's key-value pairs, which are older than the rest of the copy. */
   private static long windowOf(MetadataCopy copy) {
     ByteString window = copy.pairs().get(new MetaPaths(copy.clusterId()).timestamp());
     return window == null ? 0 : MetaKv.number(window.toByteArray());

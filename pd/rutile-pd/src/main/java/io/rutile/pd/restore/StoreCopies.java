@@ -88,7 +88,8 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
   }
 
   /**
-   * The copies are nearly equal, so sharing their pairs keeps many stores from filling the heap.
+   * Shares equal pairs with another copy. The copies are nearly identical, and those of many stores
+   * would otherwise fill the heap.
    */
   private static MetadataCopy sharing(MetadataCopy copy, MetadataCopy other) {
     Map<String, ByteString> pairs = new HashMap<>(other.pairs());

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Nothing is scheduled until most regions of each store have reported, or five minutes have
  * passed, because replicas missing from the map would look like spare capacity. Balancing waits for
- * all regions while their reports keep arriving, because one that has not reported has no size and
- * no leader. If the stores have restarted too, their first reports have no sizes either, and
- * size-based scheduling waits for those in the same way.
+ * all regions as long as reports keep arriving, because a region that has not reported has no size
+ * and no leader. If the stores have also restarted, their first reports have no sizes, and
+ * size-based scheduling waits for the sizes in the same way.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -28,7 +28,7 @@ final class MapReadiness {
   /** Two region heartbeats. A region that is silent for longer has probably lost its quorum. */
   private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** Reports for less of the map than this do not extend the wait. */
+  /** The wait is extended only when more than this share of the map has newly reported. */
   private static final double PROGRESS_SHARE = 0.01;
 
   private final long startNanos;
@@ -71,7 +71,7 @@ final class MapReadiness {
             || hasReportedShare(image, PREPARED_SHARE, startNanos);
     // The stores may start long after PD.
     if (prepared && reported && !sized) {
-      // A region that has not reported lacks both a report and a size.
+      // A region that has not reported counts twice, since it lacks both a report and a size.
       long missing = 2 * missing(image) + unmeasured.size();
       if (now - firstReportNanos <= StoreInfo.DISCONNECT_NANOS) {
         // Each store's first heartbeat may reveal more missing replicas.
@@ -83,7 +83,8 @@ final class MapReadiness {
       }
       boolean stalled = now - progressNanos > REPORT_NANOS;
       complete = complete || stalled || hasReportedShare(image, 1, firstReportNanos);
-      // Balancing tolerates one region, so a new cluster does not wait for its first.
+      // Balancing tolerates one unmeasured region, so a new cluster need not wait for the size of
+      // its first region.
       if (stalled || (complete && unmeasured.size() <= 1)) {
         sized = true;
         unmeasured = Set.of();

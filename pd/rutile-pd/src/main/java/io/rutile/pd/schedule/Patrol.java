@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Scans all regions repeatedly, one slice at a time. A small cluster fits in one slice, and would
- * be checked a hundred times a second for nothing, so a round that finds no work lasts at least
+ * Scans all regions repeatedly, one slice at a time. A small cluster fits in one slice and would
+ * needlessly be checked a hundred times a second, so a round that finds no work lasts at least
  * {@value #QUIET_ROUND_INTERVALS} intervals.
  *
  * <p>Owned by: the cluster loop.

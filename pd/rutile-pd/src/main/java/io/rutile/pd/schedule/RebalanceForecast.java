@@ -31,7 +31,7 @@ final class RebalanceForecast {
   /** Less than this is not worth showing. */
   private static final long MIN_MIB = 1024;
 
-  /** Balancing tolerates about this much. */
+  /** Balancing tolerates an imbalance of about this fraction. */
   private static final double MIN_SHARE = 0.01;
 
   private long sampledNanos;

@@ -233,7 +233,10 @@ public final class SchedulerTable {
     }
   }
 
-  /** Only range schedulers are unlimited in number, so a full PD can still evict leaders. */
+  /**
+   * Only scatter-range schedulers count against the space quota, since only their number is
+   * unbounded. A full PD can therefore still add an evict-leader scheduler.
+   */
   private void save(String name, Map<String, Object> wanted) {
     boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));
     save(perRange ? meta : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, wanted);

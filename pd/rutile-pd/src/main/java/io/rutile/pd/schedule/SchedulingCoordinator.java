@@ -73,9 +73,9 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Set<Long> urgent = new LinkedHashSet<>();
 
   /**
-   * Small regions that wait for {@code merge-schedule-limit}. Those of a dropped table are
-   * adjacent, so the patrol alone would pass them all at once, and start only a few merges in each
-   * round.
+   * Small regions that are waiting for {@code merge-schedule-limit}. The regions of a dropped table
+   * are adjacent, so the patrol alone would visit them all at once, and start only a few merges in
+   * each round.
    */
   private final SequencedSet<Long> mergeBacklog = new LinkedHashSet<>();
 

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices work on a store that makes no progress, and finds the obstacle by asking the checker or
- * the running operator about one of the remaining regions.
+ * Detects long-running work on a store that makes no progress. It finds the cause by consulting the
+ * checker or the running operator of one of the remaining regions.
  *
  * <p>Owned by: the cluster loop. Any thread may read {@link #current}.
  */
@@ -207,7 +207,8 @@ public final class Stalls {
     }
 
     /**
-     * Null if nothing is in the way: labels or weights may give a store less than an even share.
+     * Returns null if nothing blocks the filling. That is possible because labels or weights may
+     * give a store less than an even share.
      */
     private @Nullable String fillingObstacle(StoreInfo store) {
       SchedulerRun run = coordinator.run(BalanceRegionScheduler.NAME);

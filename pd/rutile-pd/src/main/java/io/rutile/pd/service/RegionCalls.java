@@ -182,8 +182,8 @@ final class RegionCalls {
   }
 
   /**
-   * A response holds one region per ID. If a split yields two versions of one, the keys of the
-   * older are reported as not found.
+   * A response holds one region per ID. If a split yields two versions of a region, the keys of the
+   * older version are reported as not found.
    */
   private static void keepNewest(Map<Long, RegionInfo> found, @Nullable RegionInfo region) {
     if (region != null) {

@@ -33,8 +33,8 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
   /**
    * Scans, and waits briefly if the result has a hole that a split has just opened. The remaining
    * heartbeats usually arrive within milliseconds, whereas client-go backs off for at least 250 ms
-   * when it sees a hole. The region from before the split is no answer here, since it would overlap
-   * those that have reported. The caller is a virtual thread.
+   * when it sees a hole. The region from before the split cannot fill the hole, since it would
+   * overlap the regions that have reported. The caller is a virtual thread.
    *
    * @param ranges in key order, not overlapping
    * @param limit the most regions to return; 0 or less for all
@@ -73,7 +73,10 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
     return new RegionScan(found, hole);
   }
 
-  /** What the limit has cut off is not a hole. */
+  /**
+   * Returns the start of the first hole, or null. Keys that the limit has cut off do not count as a
+   * hole.
+   */
   private static byte @Nullable [] firstHole(
       List<RegionInfo> regions, byte[] start, byte[] end, boolean limited) {
     byte[] reached = start;

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * <p>A feed pins one image of the map, so only members are served, each with one stream.
  */
 final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
-  /** How far a follower that keeps up lags behind. */
+  /** The polling interval, which is also the lag of a follower that keeps up. */
   private static final long POLL_MILLIS = 50;
 
   private final Gate gate;

@@ -11,7 +11,9 @@ import java.util.Map;
 public final class RequestLimits {
   private static final long QUOTA_BYTES = Share.REQUESTS.bytes();
 
-  /** One gRPC message. Parsed, it can take several times as much. */
+  /**
+   * The maximum size of one gRPC message. Once parsed, it can take several times as much memory.
+   */
   public static final int MESSAGE_BYTES = (int) Math.min(QUOTA_BYTES / 8, Integer.MAX_VALUE);
 
   /** Keys, ids or ranges of one batch, each of which costs a few hundred bytes to handle. */
@@ -24,8 +26,9 @@ public final class RequestLimits {
   public static final int PEER_CONNECTIONS = 256;
 
   /**
-   * About 50 region heartbeats. After a failover every store sends a full window of them, and
-   * lookups and timestamps share their event loops.
+   * The bytes read from one connection at a time: about 50 region heartbeats. After a failover
+   * every store sends a full window of heartbeats, on the event loops that also serve lookups and
+   * timestamps.
    */
   public static final int READ_BYTES = 8 << 10;
 
@@ -33,8 +36,9 @@ public final class RequestLimits {
   private static final int WINDOW_BYTES = 256 << 10;
 
   /**
-   * As many as the limit on open calls, which refuses them with an error. A follower forwards over
-   * one connection, whose further calls would wait behind idle streams forever.
+   * Matches the limit on open calls, which rejects further calls with an error. A follower forwards
+   * all calls over one connection, so with a lower limit new calls would wait behind idle streams
+   * forever.
    */
   private static final int STREAMS_PER_CONNECTION = 4 * CONNECTIONS;
 
@@ -62,7 +66,10 @@ public final class RequestLimits {
     }
   }
 
-  /** For a request that repeats one of its parts, or a stored value, many times. */
+  /**
+   * Limits the expanded size of a request that repeats one of its parts, or a stored value, many
+   * times.
+   */
   static void checkExpanded(long bytes) {
     if (bytes > QUOTA_BYTES / 4) {
       throw ClusterException.unknown(

@@ -41,8 +41,8 @@ final class ScheduleCalls {
             .scatter(
                 regions, request.getGroup(), request.getRetryLimit(), request.getSkipStoreLimit());
     if (regions.size() == 1 && !outcome.failures().isEmpty()) {
-      // client-go sends lists of one and retries only after an error. An error for a lasting
-      // refusal would make CREATE TABLE wait until its backoff is spent.
+      // client-go sends one region per request and retries only after an error. Returning an error
+      // for a permanent refusal would make CREATE TABLE wait until its backoff is exhausted.
       String refusal = outcome.failures().values().iterator().next();
       if (request.getRegionsIdCount() == 0 || RegionScatterer.isTransient(refusal)) {
         throw ClusterException.unknown(refusal);

@@ -24,7 +24,10 @@ public final class RegionReplica implements RegionStorage {
   /** Null while the map is only on disk or with the cluster loop. */
   private @Nullable RegionImage image;
 
-  /** Whether {@link #image} is still as the cluster loop left it, with heartbeat data. */
+  /**
+   * Whether {@link #image} is unchanged since the cluster loop released it, and so still has
+   * heartbeat data.
+   */
   private boolean released;
 
   /**

@@ -11,7 +11,10 @@ import io.rutile.proto.mvccpb.KeyValue;
  * not hold it. Used by one thread.
  */
 final class SizeLimit {
-  /** G1 can round a larger array up to twice its size, and a takeover holds values in one piece. */
+  /**
+   * G1 can round a larger array up to twice its size, and a takeover holds each value in a single
+   * array.
+   */
   private static final int LARGE_VALUE_BYTES = 256 << 10;
 
   private final long heapBytes;

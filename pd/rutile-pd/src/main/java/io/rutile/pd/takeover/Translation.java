@@ -171,7 +171,8 @@ public final class Translation {
     }
     if (stored.get("schedule") instanceof Map<?, ?> schedule
         && schedule.get("store-limit") instanceof Map<?, ?> limits) {
-      // That PD lists its default for every store. Written as "15", it counts as no explicit limit.
+      // TiKV's PD lists its default limit for every store. Stored as "15", that default counts as
+      // no explicit limit.
       limits.forEach((store, limit) -> {
         if (limit instanceof Map<?, ?> pair) {
           put(

@@ -192,7 +192,10 @@ public final class TimestampOracle {
     skewMillis = skewed ? aheadMillis : 0;
   }
 
-  /** At most how long before {@link #start} the stored window was in use; 0 if there was none. */
+  /**
+   * An upper bound on the time between the last use of the stored window and {@link #start}; 0 if
+   * there was no window.
+   */
   public long downtimeMillis() {
     return downtimeMillis;
   }

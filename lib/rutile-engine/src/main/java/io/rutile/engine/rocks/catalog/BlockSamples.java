@@ -18,7 +18,7 @@ import org.rocksdb.SstFileReaderIterator;
 final class BlockSamples {
   private static final int BLOCKS = 2;
 
-  /** Ends a sample whose blocks are not seen to change. */
+  /** Ends a sample after this many bytes, in case no block boundary is detected. */
   private static final long MAX_RAW_BYTES = 1 << 20;
 
   private final SstFileReaderIterator entries;

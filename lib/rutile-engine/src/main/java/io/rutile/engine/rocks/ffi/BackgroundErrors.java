@@ -20,18 +20,19 @@ import org.slf4j.LoggerFactory;
  * listener of the C API can do that.
  *
  * <ul>
- *   <li>A compaction met a corrupt file. It has changed nothing, and RocksDB retries it every
+ *   <li>A compaction hit a corrupt file. It has changed nothing, and RocksDB retries it every
  *       second.
- *   <li>A WAL sync followed a failed append. The append's own error stays in force, and RocksDB
- *       recovers from that if it was a full disk.
+ *   <li>A WAL sync followed a failed append. The append's own error remains set, and RocksDB
+ *       recovers from that error if the cause was a full disk.
  * </ul>
  *
  * <p>The upcall attaches RocksDB's thread to the JVM, which would hang the process at exit (see
- * {@link NativeCompactionFilters}). So a second listener is the JVM's function that detaches the
- * calling thread. It does nothing on a thread that has Java frames.
+ * {@link NativeCompactionFilters}). So a second listener is installed, whose callback is the JVM's
+ * {@code DetachCurrentThread}. That function does nothing on a thread that has Java frames.
  *
- * <p>That listener also runs after each flush. Encryption leaves the flush thread attached, and the
- * JNI local references that RocksJava creates for its events are freed only when it detaches.
+ * <p>The second listener also runs after each flush. Encryption leaves the flush thread attached,
+ * and the JNI local references that RocksJava creates for its events are freed only when the thread
+ * detaches.
  *
  * <p>Invariant: no exception leaves the upcall, since that would end the process.
  */
@@ -82,7 +83,10 @@ public final class BackgroundErrors {
     add(options, NativeCompactionFilters.DETACH_THREAD, ERROR_CALLBACK, FLUSH_COMPLETED_CALLBACK);
   }
 
-  /** The C API's options start with the database's, and the call touches nothing else. */
+  /**
+   * The C API's options struct begins with the {@code DBOptions} fields, and the call touches no
+   * others, so a {@code DBOptions} handle can be passed.
+   */
   private static void add(DBOptions options, long function, int... callbacks) {
     Long[] arguments = Collections.nCopies(LISTENER_ARGUMENTS, IGNORE).toArray(Long[]::new);
     arguments[0] = NativeCompactionFilters.JVM;

@@ -34,7 +34,7 @@ public final class CachedLookup {
   private static final ThreadLocal<OffHeapBuffer> ARGUMENTS =
       ThreadLocal.withInitial(OffHeapBuffer::new);
 
-  /** A longer key would stay in the buffer. */
+  /** Longer keys are not looked up here, because the thread-local buffer never shrinks. */
   private static final int KEY_BYTES_MAX = 16 << 10;
 
   // Offsets in the buffer, after the database's handle.
@@ -45,7 +45,10 @@ public final class CachedLookup {
 
   private CachedLookup() {}
 
-  /** Any error abandons the read, whose restart on a pool then reports it with its type. */
+  /**
+   * Any error abandons the read. The retry on a thread pool then reports the error with its proper
+   * kind.
+   */
   public static byte @Nullable [] get(
       RocksDB database, ColumnFamilyHandle family, ReadOptions options, byte[] key) {
     if (key.length > KEY_BYTES_MAX) {

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards the corruption that any read or compaction in this process hits to the open engines, and
- * logs it at most once a second. RocksDB names the file only in its error text. A report goes to
- * all engines, since it is only a suspicion that each verifies. Thread-safe.
+ * Forwards corruption errors from any read or compaction in this process to the open engines, and
+ * logs them at most once a second. RocksDB names the file only in its error text. A report goes to
+ * all engines: it only marks a file as suspect, and each engine verifies its own file. Thread-safe.
  */
 public final class CorruptionReports {
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionReports.class);

@@ -54,7 +54,10 @@ public final class ExitHandler {
     return ExitHandler::onEngineClosed;
   }
 
-  /** The host's own RocksDB databases share the pools, so they are refilled with new threads. */
+  /**
+   * Replaces the background threads that are attached to the JVM. The host's own RocksDB databases
+   * share the pools, so the pools are refilled with new threads.
+   */
   private static synchronized void onEngineClosed() {
     if (--engines > 0 || !embedded || !attached) {
       return;

@@ -71,8 +71,8 @@ public final class RocksErrors {
   }
 
   /**
-   * A stalled write gets only the text of the error, and Java has no code for a compaction that
-   * lacks space.
+   * Also matches on the message, because a stalled write gets only the text of the original error,
+   * and RocksJava has no status code for a compaction that lacks space.
    */
   private static boolean isFullDisk(RocksDBException e) {
     String message = String.valueOf(e.getMessage());

@@ -11,8 +11,9 @@ import org.rocksdb.ReadOptions;
 
 /**
  * Finds the SST files that an incremental scan can skip. TiKV records a file's newest timestamp as
- * a table property, which RocksJava cannot write. Here the first scan that meets a file reads its
- * keys, up to the first new one, and the scans of other regions and later scans use the result.
+ * a table property, which RocksJava cannot write. Here the first scan of a file reads its keys
+ * until it finds one newer than the scan's timestamp. The result is cached for later scans and for
+ * scans of other regions.
  *
  * <p>Thread-safe.
  */

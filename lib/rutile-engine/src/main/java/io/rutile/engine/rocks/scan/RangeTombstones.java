@@ -27,7 +27,10 @@ import org.rocksdb.RocksDBException;
  * must honour is either reported here or is in a file, which {@link SstFile} refuses. Thread-safe.
  */
 final class RangeTombstones {
-  /** Beyond this many, every range counts as covered instead of being compared with each. */
+  /**
+   * With more tombstones than this, every range is assumed to be covered, instead of being compared
+   * with each tombstone.
+   */
   private static final int COMPARED_MAX = Threshold.of(1024);
 
   /** A range tombstone, recorded before it is written. */

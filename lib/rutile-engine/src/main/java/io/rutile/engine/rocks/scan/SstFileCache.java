@@ -57,8 +57,9 @@ final class SstFileCache implements AutoCloseable {
   }
 
   /**
-   * RocksDB lists an ingested file before it publishes the file's sequence number, so until the
-   * ingest returns, nothing tells which snapshots see it.
+   * Runs an ingest, during which ingested files are not opened. RocksDB lists an ingested file
+   * before it publishes the file's sequence number, so until the ingest returns it is unknown which
+   * snapshots see the file.
    */
   void whileIngesting(Runnable ingest) {
     ingests.incrementAndGet();
@@ -78,7 +79,7 @@ final class SstFileCache implements AutoCloseable {
       trim();
     }
     try {
-      boolean ingesting = isIngesting(); // before the sequence number
+      boolean ingesting = isIngesting(); // Must be read before the sequence number.
       long latest = source.database().getLatestSequenceNumber();
       SstFile opened = new SstFile(path(name), options, source.files(), latest);
       if (ingesting && opened.isIngested()) {

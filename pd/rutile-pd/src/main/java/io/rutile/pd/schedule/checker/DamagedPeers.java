@@ -27,11 +27,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replaces the peers that stores report as corrupt. See {@code specs/ReplicaRepair.tla}.
  *
- * <p>With a spare store, the new peer is added first. Without one, the peer is removed so that its
- * own store can take the new one. That needs a sound majority of the region's voters: connected,
- * caught up and not corrupt. A store takes no new peer until all replicas in the corrupt file have
- * left, so these removals begin only when all of them can, and PD {@linkplain #obstacle would add
- * them back}. That includes free space on the remaining voters, without which a leader refuses.
+ * <p>If there is a spare store, the new peer is added first. Otherwise the corrupt peer is removed
+ * so that its own store can take the new one. That requires a majority of the region's voters to be
+ * sound: connected, caught up and not corrupt. A store accepts no new peer until all replicas in
+ * the corrupt file have been removed. So these removals begin only when all of them are possible,
+ * and PD {@linkplain #obstacle would add the peers back}. The remaining voters must also have free
+ * space, or the leader refuses the change.
  *
  * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center, and is
  * otherwise kept unless its store is rebuilding.
@@ -160,10 +161,12 @@ public final class DamagedPeers {
   }
 
   /**
-   * What the checker would do once the peer is gone. Other corrupt stores may reject snapshots.
+   * Simulates what the checker would do once the peer is gone. Other stores with corrupt files are
+   * not candidates, because they may reject snapshots.
    *
    * <p>Where rules overlap, the remaining peers are refitted, so the rule that loses a peer need
-   * not be the one that this peer serves. Orphans do not fill the gap: one that could is a spare.
+   * not be the rule that this peer satisfies. Orphan peers are left out of the simulation: an
+   * orphan that could fill the gap is already treated as a spare.
    */
   private Proposal refill(Damaged damaged, boolean orphan) {
     RegionInfo region = damaged.region();
@@ -231,8 +234,10 @@ public final class DamagedPeers {
   }
 
   /**
-   * A report names regions, not peers. One that is older than a learner that awaits its snapshot is
-   * about the previous peer, which missed its removal and is destroyed by a message to the learner.
+   * Whether the peer is a new learner that the corruption report does not refer to. A report names
+   * regions, not peers. If it predates a learner that is waiting for its snapshot, it refers to the
+   * store's previous peer, which missed its own removal and is destroyed when a message to the
+   * learner arrives.
    */
   private boolean isSuccessor(Damaged damaged, Map<Long, Long> firstReported) {
     Operator running = planning.operators().operator(damaged.region().id());
@@ -303,13 +308,16 @@ public final class DamagedPeers {
     return spare(places(region, served.rule()).intactOnly(), old, served.peers(), fit.orphans());
   }
 
-  /** Prefers an extra peer, such as an interrupted operator leaves behind, to a new one. */
+  /**
+   * Prefers an existing extra peer, such as one left by an interrupted operator, to adding a new
+   * peer.
+   */
   private Choice spare(StoreSelector anywhere, Peer old, List<Peer> placed, List<Peer> extra) {
     StoreSelector places = anywhere;
     String site = soleSite(places.region(), old);
     if (site != null) {
       if (Objects.requireNonNull(image.store(old.getStoreId())).isRebuilding()) {
-        // In async, no snapshot reaches that data center until this store is gone.
+        // In the async state, no snapshot reaches that data center until this store is gone.
         return Choice.none("the store is rebuilding");
       }
       String labelKey = image.config().replicationMode().drAutoSync().labelKey();
@@ -352,8 +360,9 @@ public final class DamagedPeers {
   }
 
   /**
-   * Other operators are preempted, since one may be waiting for the corrupt peer to become leader.
-   * So is a manual merge, which waits for every peer to catch up.
+   * Whether the region has an urgent operator that must not be preempted. Other operators are
+   * preempted, since they may be waiting for the corrupt peer to become leader. A manual merge is
+   * also preempted, because it waits for every peer to catch up.
    */
   private boolean isBusy(RegionInfo region) {
     Operator running = planning.operators().operator(region.id());

@@ -23,7 +23,10 @@ public final class MergeChecker {
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
-  /** About as many regions as the heap holds. Splits that fail use up IDs too. */
+  /**
+   * About as many regions as the heap holds. The limit is needed because failed splits also
+   * allocate region IDs.
+   */
   private static final long SPLITS_MAX = Share.PD_METADATA.bytes() >> 10;
 
   private final long startNanos;
@@ -101,7 +104,10 @@ public final class MergeChecker {
     return store != null && store.constraints() != null;
   }
 
-  /** Whether a store might split the merged region. An empty region adds nothing to the other. */
+  /**
+   * Whether a store might split the merged region. False if either region is empty, since the merge
+   * then adds no data.
+   */
   private static boolean wouldSplitAgain(ClusterImage image, RegionInfo from, RegionInfo into) {
     if (from.isEmpty() || into.isEmpty()) {
       return false;

@@ -15,10 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Counts the regions that lack a voter which one store could hold. That store is not ready while
- * any can be repaired, so that a rolling restart does not stop a second replica. A voter on a
- * destroyed store counts as missing if PD would replace it; one on a store that is down or being
- * scaled in does not.
+ * Counts the regions that lack a voter that a given store could hold. The store is not ready while
+ * any of them can be repaired, so that a rolling restart does not stop a second replica. A voter on
+ * a destroyed store counts as missing if PD would replace it. A voter on a store that is down or
+ * being scaled in does not count as missing.
  *
  * @param repairable regions that have a quorum
  * @param withoutQuorum regions that must wait for other stores to start
@@ -61,7 +61,8 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
       return false;
     }
     if (kept.stream().anyMatch(voter -> voter.id() == store.id())) {
-      // A surplus here includes a destroyed voter, which counts toward the quorum until removed.
+      // Any surplus here includes a voter on a destroyed store, which still counts toward the
+      // quorum until it is removed.
       return voters.size() > wanted;
     }
     return !DryRun.without(

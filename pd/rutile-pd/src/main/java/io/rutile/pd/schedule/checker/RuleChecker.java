@@ -114,7 +114,7 @@ public final class RuleChecker {
         : Proposal.nothing("enable-location-replacement is off");
   }
 
-  /** Uses the store's down time, because a new region leader restarts the peer's. */
+  /** Uses the store's down time, because a new region leader resets the peer's down time. */
   private boolean isDead(Peer peer) {
     StoreInfo store = planning.image().store(peer.getStoreId());
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();
@@ -146,7 +146,8 @@ public final class RuleChecker {
     StoreInfo target = place.store();
     if (target == null) {
       Proposal blocked = Proposal.blocked(place.obstacle());
-      // A dry run asks for the peer itself, and the store that a swap frees may be unfit for it.
+      // A dry run asks whether the peer itself can be added, and a store freed by a swap may be
+      // unsuitable for it.
       return place.waits() || planning.dryRun() != null
           ? blocked
           : blocked.or(() -> makeRoom(ruleFit.rule()));
@@ -156,7 +157,7 @@ public final class RuleChecker {
         "no peer id is available");
   }
 
-  /** Moves a peer of another rule away from a store that only this rule's peer needs. */
+  /** Moves another rule's peer away from a store that this rule needs for its missing peer. */
   private Proposal makeRoom(PlacementRule rule) {
     for (Peer peer : region.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());

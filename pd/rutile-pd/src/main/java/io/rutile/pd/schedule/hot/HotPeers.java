@@ -197,7 +197,8 @@ public final class HotPeers {
   }
 
   /**
-   * Under an even load every region is hot, so half of the table is kept for those that stand out.
+   * Under an even load every region is hot, so half of the table is reserved for regions with at
+   * least twice the threshold.
    */
   private static boolean hasRoom(Table table, RegionInfo region, Peer peer, boolean twiceAsHot) {
     return table.storesOf.size() < (twiceAsHot ? REGIONS_MAX : REGIONS_MAX / 2)

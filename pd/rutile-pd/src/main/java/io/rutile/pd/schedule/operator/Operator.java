@@ -189,7 +189,10 @@ public final class Operator {
         + "}";
   }
 
-  /** Any other operator could wait out its timeout, and keep the region from leaving that state. */
+  /**
+   * Whether the operator can run while the region is in a joint state. Any other operator could
+   * block until its timeout, and meanwhile keep the region from leaving that state.
+   */
   boolean canRunInJointState() {
     return steps.stream()
         .allMatch(step ->

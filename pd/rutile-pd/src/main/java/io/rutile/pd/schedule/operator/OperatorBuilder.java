@@ -85,8 +85,8 @@ public final class OperatorBuilder {
   }
 
   /**
-   * Removes the store's peer. A store that is being removed first gives up the leader, or it would
-   * have to send the snapshots of all the regions that it leads.
+   * Removes the store's peer. A store that is being removed transfers leadership first; otherwise
+   * it would have to send the snapshots of all the regions that it leads.
    */
   public OperatorBuilder vacate(long store) {
     evictsLeader |= store == region.leaderStoreId() && !stores.mayTakePeer(store);
@@ -188,9 +188,9 @@ public final class OperatorBuilder {
         demoted.add(peer);
       }
     });
-    // A demoted voter keeps its data until the remaining voters commit its removal by themselves.
-    // It also still votes, which they need if they crash and forget a change that lowers the
-    // quorum.
+    // Demote a voter before removing it. A demoted voter keeps its data until the remaining voters
+    // commit its removal without it. It also still answers vote requests, which the remaining
+    // voters need if they crash and forget a change that lowers the quorum.
     int staying = Collections.frequency(target.values(), PeerRole.Voter);
     boolean lowersQuorum = staying / 2 < region.voters().size() / 2;
     boolean demotesFirst =

@@ -283,7 +283,8 @@ public final class OperatorController {
     for (OperatorStep open : operator.openSteps()) {
       for (long storeId : open.receivingStores()) {
         StoreInfo store = image.store(storeId);
-        // If it is gone for good, the step would block the region's repair until it times out.
+        // If the store is permanently gone, the step would block the region's repair until it times
+        // out.
         if (store == null || !store.isUp()) {
           return "store " + storeId + " is not up";
         }

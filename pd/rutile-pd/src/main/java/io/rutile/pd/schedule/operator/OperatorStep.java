@@ -73,8 +73,8 @@ public sealed interface OperatorStep {
   }
 
   /**
-   * Transfers leadership to the peer on {@code toStore}. If that does not accept, the resent
-   * command also lists the peers on the {@code fallbacks}, and the first to accept wins.
+   * Transfers leadership to the peer on {@code toStore}. If that peer does not take over, the
+   * resent command also lists the peers on the {@code fallbacks}, and the first to accept wins.
    */
   record MoveLeader(long fromStore, long toStore, List<Long> fallbacks) implements OperatorStep {
     public MoveLeader(long fromStore, long toStore) {

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An explicit limit counts peers, as in TiKV. Without one, a store moves as many bytes as its
  * snapshot bandwidth allows, and at least TiKV's default number of peers. A store that is down or
- * being removed then loses peers as fast as the others take them.
+ * being removed and has no explicit limit loses peers as fast as the other stores take them.
  *
  * <p>Each store and direction has a token bucket that holds one full region, or one second's worth
- * if that is more. No move begins before it holds a full region's tokens.
+ * if that is more. No move begins until the bucket holds a full region's tokens.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -28,7 +28,7 @@ public final class StoreLimits {
   private static final long SMALL_REGION_MIB = 20;
   private static final long EMPTY_REGION_MIB = 1;
 
-  /** A move takes about as much work as copying this, however small the region. */
+  /** Moving even the smallest region takes about as much work as copying this many MiB. */
   private static final double MIN_COST_MIB = 8;
 
   private static final double MIB = 1 << 20;
@@ -105,7 +105,8 @@ public final class StoreLimits {
 
   private Bucket fill(StoreInfo store, boolean gains, ClusterImage image) {
     double perSecond = perMinute(store, gains, image) / SECONDS_PER_MINUTE;
-    // A second of slack keeps the bandwidth in use although the next move is planned a little late.
+    // An extra second of capacity keeps the bandwidth in use even if the next move is planned
+    // slightly late.
     double capacity = pacedBy(store, gains) == null ? Math.max(1, perSecond) : 1 + perSecond;
     Bucket bucket = buckets.computeIfAbsent(new Key(store.id(), gains), _ -> new Bucket());
     double seconds = Math.max(0, image.nowNanos() - bucket.filledNanos) / NANOS_PER_SECOND;

@@ -56,7 +56,10 @@ public record PlacementRule(
         config.isolationLevel());
   }
 
-  /** This rule with the section's replica count and, if that has changed, its topology. */
+  /**
+   * Returns this rule with the replica count of the {@code replication} section, and with the
+   * section's topology if that has changed.
+   */
   PlacementRule following(ReplicationConfig old, ReplicationConfig config) {
     boolean keeps =
         old.locationLabels().equals(config.locationLabels())

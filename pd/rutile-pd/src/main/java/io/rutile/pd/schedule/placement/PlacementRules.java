@@ -114,7 +114,10 @@ public final class PlacementRules {
       rules.put(rule.key(), rule);
       RequestOp put = MetaKv.putOp(pathOf(rule.key()), JSON.writeValueAsBytes(RuleJson.rule(rule)));
       putBytes += put.getSerializedSize();
-      if (putBytes > Share.REQUESTS.bytes() / 4) { // a bundle repeats its group ID in every rule
+      if (putBytes
+          > Share.REQUESTS.bytes()
+              / 4) { // The rules can be far larger than the request, because a bundle's group ID is
+                     // repeated in every rule.
         throw PlacementException.content("the rules are too large for one request");
       }
       writes.addSuccess(put);
@@ -270,7 +273,7 @@ public final class PlacementRules {
     try {
       return config.with(Map.of("replication.max-replicas", rule.count()));
     } catch (ConfigException e) {
-      return config; // over 100 replicas
+      return config; // The rule's count exceeds the setting's maximum of 100.
     }
   }
 

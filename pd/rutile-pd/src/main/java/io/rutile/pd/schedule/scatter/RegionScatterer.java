@@ -53,7 +53,7 @@ public final class RegionScatterer {
   /** By the hash of the name, which may be long; the least recently used comes first. */
   private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** By store: the start of its current run of scatter requests that found its peer pending. */
+  /** By store, the time since which every scatter request has found the store's peer pending. */
   private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 
   /**

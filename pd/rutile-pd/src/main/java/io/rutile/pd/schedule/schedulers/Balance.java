@@ -47,9 +47,9 @@ final class Balance {
   }
 
   /**
-   * A leader moves if its store's score as a source exceeds the other's as a target. Transfers in
-   * flight at either store, in or out, count against the move. Otherwise a store that is being
-   * filled would look like one to empty.
+   * A leader moves if the source store's score exceeds the target store's. Transfers in flight at
+   * either store, in either direction, count against the move. Otherwise a store that is receiving
+   * leaders could look like one that should give them up.
    */
   static double leaderSourceScore(
       ClusterImage image, Influence influence, StoreInfo store, long tolerance) {
@@ -106,10 +106,10 @@ final class Balance {
   }
 
   /**
-   * Stores whose free space differs only by noise all get the value of the first of them. On a
-   * nearly full disk, one megabyte of free space outweighs gigabytes of regions in the score, so
-   * regions would otherwise chase every compaction, and never settle among stores that share a
-   * disk.
+   * The store's free space for scoring. Stores whose free space differs only by noise all get the
+   * value of the first such store. On a nearly full disk, one megabyte of free space outweighs
+   * gigabytes of regions in the score. Without this, regions would move after every compaction, and
+   * never settle among stores that share a disk.
    */
   private static double freeBytes(List<StoreInfo> stores, StoreInfo store) {
     double own = store.freeSpace().meanBytes();
@@ -146,7 +146,8 @@ final class Balance {
     double sourceFree = from.freeBytes;
     double targetFree = to.freeBytes;
     if (sourceFree != targetFree) {
-      // Hysteresis: moves by size stop at one times the noise, and moves by space start beyond two.
+      // Hysteresis: differences in free space up to the noise level are ignored, but a move for
+      // free space needs more than twice that.
       sourceFree += 2 * noiseBytes(source, target);
       sourceFree += diskBytes(from, tolerance + Math.max(0, -recent.gainedMib(source.id())));
       targetFree -= diskBytes(from, tolerance + Math.max(0, recent.gainedMib(target.id())));

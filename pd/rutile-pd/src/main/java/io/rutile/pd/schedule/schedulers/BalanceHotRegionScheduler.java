@@ -29,14 +29,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Balances load across stores. Each round considers three kinds of load: reads, writes by leader,
  * and writes by peer. A store that is clearly above the mean moves a hot peer to a target that
- * still ends up clearly below the source's current load, so the higher of the two always falls and
- * nothing moves back. Each kind has two dimensions. A move that helps one must not overload the
- * target in the other, and the second is balanced when the first yields no move.
+ * still ends up clearly below the source's current load. The higher of the two loads therefore
+ * always falls, and nothing moves back. Each kind of load has two dimensions. A move that helps one
+ * dimension must not overload the target in the other, and the second dimension is balanced when
+ * the first yields no move.
  *
  * <p>The noise of an even load would keep regions moving forever, so a store must be overloaded for
- * five minutes, as in PD. Only leaders, which cost no snapshot, move sooner off a store that is far
- * above the mean. Once the cluster has settled, the thresholds are stricter, or noise would sooner
- * or later carry a store across the one where balancing stopped.
+ * five minutes, as in PD. Only leaders, which need no snapshot, move sooner, and only from a store
+ * that is far above the mean. Once the cluster has settled, the thresholds become stricter;
+ * otherwise noise would eventually push a store past the threshold at which balancing stopped.
  *
  * <p>A move takes several heartbeats to show in the stores' statistics. Until then it counts as
  * pending influence, and the region is not moved again.
@@ -54,7 +55,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private static final long OVERLOAD_NANOS = 300 * NANOS;
 
-  /** Leaves time to act on an overload that the last operator caused. */
+  /**
+   * The idle time after which the cluster counts as settled. It leaves time to act on an overload
+   * that the last operator caused.
+   */
   private static final long SETTLED_NANOS = OVERLOAD_NANOS + 3 * MIN_LAG_NANOS;
 
   private static final double SETTLED_MARGIN = 0.05;
@@ -330,9 +334,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   /**
-   * By store, the load to compare it with: the cluster's mean or, for replicas, its zone's if that
-   * is lower. Replicas seldom leave their zone, so the cluster's mean would hide a hot spot in a
-   * zone with more stores.
+   * The reference load for each store: the cluster's mean or, when balancing replicas, the mean of
+   * the store's zone if that is lower. Replicas seldom leave their zone, so the cluster's mean
+   * would hide a hot spot in a zone with more stores.
    */
   private static LongToDoubleFunction norms(
       Planning planning, LoadKind loadKind, Map<Long, Load> loads, Dimension dimension) {

@@ -31,7 +31,10 @@ public final class BalanceLeaderScheduler implements Scheduler {
 
   private static final int TRIES = 10;
 
-  /** When a store is added, all others are sources, and few of their leaders can move to it. */
+  /**
+   * Limits the attempts across all sources. When a store is added, all other stores are sources,
+   * and few of their leaders can move to it.
+   */
   private static final int TOTAL_TRIES = 100;
 
   private static final String BATCH = "batch";

@@ -47,9 +47,9 @@ public final class BalanceRegionScheduler implements Scheduler {
   private final RecentMoves recent = new RecentMoves();
 
   /**
-   * When all draws from a source last failed. It then gets one draw a round for some seconds: the
-   * stores of a smaller zone stay fuller than the others forever, and would take most of each
-   * round.
+   * By source store, the time at which all attempts to pick a movable region failed. The store then
+   * gets one attempt per round for some seconds, because the stores of a smaller zone stay fuller
+   * than the others forever, and would take up most of each round.
    */
   private final Map<Long, Long> failedNanos = new HashMap<>();
 
