@@ -317,7 +317,8 @@ class RutileTest {
     await()
         .atMost(TIMEOUT)
         .until(() -> cluster.received.stream().anyMatch(Request::hasTxnHeartBeat));
-    await().atMost(TIMEOUT).until(() -> cluster.regionLookups.get() > 2); // After half a second.
+    // This takes about half a second.
+    await().atMost(TIMEOUT).until(() -> cluster.regionLookups.get() > 2);
 
     assertThat(cluster.received).filteredOn(Request::hasTxnHeartBeat).hasSize(1);
     assertThat(commit).isNotDone();

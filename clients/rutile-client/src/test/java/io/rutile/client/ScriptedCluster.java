@@ -55,7 +55,10 @@ final class ScriptedCluster implements AutoCloseable {
   final AtomicInteger connections = new AtomicInteger();
   volatile long storeId;
 
-  /** A future that never completes is a frozen store; a failed one ends the stream. */
+  /**
+   * Returns each command's response. A future that never completes simulates a frozen store, and a
+   * failed future ends the stream.
+   */
   volatile Function<Request, CompletableFuture<Response.Builder>> script;
 
   private final AtomicLong physical = new AtomicLong(1_000_000);

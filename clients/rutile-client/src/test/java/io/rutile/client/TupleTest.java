@@ -82,7 +82,7 @@ class TupleTest {
       List<Object> other = new ArrayList<>(one.subList(0, random.nextInt(one.size() + 1)));
       other.addAll(elements(0));
       var reference = com.apple.foundationdb.tuple.Tuple.fromList(one);
-      // Before they are packed, the binding compares tuples by their elements.
+      // Compare before packing: the binding compares unpacked tuples element by element.
       int order = reference.compareTo(com.apple.foundationdb.tuple.Tuple.fromList(other));
       Tuple tuple = ours(one);
 

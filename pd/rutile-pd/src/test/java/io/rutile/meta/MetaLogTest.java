@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How the log is reconciled with the snapshot file at startup. */
+/** Tests how the log is reconciled with the snapshot file at startup. */
 class MetaLogTest {
   @TempDir Path directory;
 

@@ -23,15 +23,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic, single-threaded simulation of a PD group: real stores, timestamp oracles, links
- * and admission, on simulated disks, clocks and network. Processes are killed (losing unsynced
- * writes), paused and partitioned; all lose power; a volume is lost; wall clocks jump and drift;
- * and members join and leave.
+ * A deterministic, single-threaded simulation of a PD group. It runs the real stores, timestamp
+ * oracles, links and admission checks on simulated disks, clocks and network. Members are killed
+ * (losing unsynced writes), paused and partitioned, and they join and leave. All members may lose
+ * power at once, a volume may be lost, and wall clocks jump and drift.
  *
- * <p>Checked continuously: each timestamp is greater than all earlier ones from any member, and a
- * read after a barrier sees every write acknowledged before it. Whenever the faults pause: one
- * leader serves, and every member catches up and is a voter. At the end: every acknowledged write
- * is present, and all members have the same state.
+ * <p>The simulation continuously checks that each timestamp is greater than all earlier ones from
+ * any member, and that a read after a barrier sees every write acknowledged before it. Whenever the
+ * faults pause, one leader must serve, and every member must catch up and become a voter. At the
+ * end, every acknowledged write must be present, and all members must have the same state.
  *
  * <p>Timeouts are twenty times shorter than in production: an election timeout is 100 ms.
  */
@@ -55,9 +55,9 @@ final class MetaSim {
     NONE,
     /** Leaders serve without checking their lease. */
     NO_LEASES,
-    /** Members answer only those in their member list. */
+    /** Members reply only to senders in their member list. */
     ONLY_KNOWN_MEMBERS,
-    /** An initial member is not informed that it has run before. */
+    /** An initial member that restarts on an empty volume is not told that it has run before. */
     EMPTY_FOUNDERS_VOTE;
 
     void plant(PeerView.Builder sender) {
@@ -137,9 +137,9 @@ final class MetaSim {
 
   /**
    * After {@code steps} of faults, all members but one are lost at once, and the survivor forces a
-   * new cluster. It must keep what it had, including every acknowledged write if it was the leader,
-   * and allocate greater timestamps. A lost member that returns must leave, and new members must be
-   * able to join.
+   * new cluster. The survivor must keep its data, which includes every acknowledged write if it was
+   * the leader, and must allocate greater timestamps. A lost member that returns must leave, and
+   * new members must be able to join.
    */
   static SimTally runLoss(long seed, int steps, Path directory) {
     return play(
@@ -165,7 +165,7 @@ final class MetaSim {
         });
   }
 
-  /** The target of a leader transfer has just died, and stays down. */
+  /** Transfers leadership to a member that has just died and stays down. */
   static void runFailedTransfer(long seed, Path directory) {
     play(
         new MetaSim(seed, directory.resolve("failed-hand-over-" + seed), Bug.NONE, NO_LISTENER),
@@ -498,7 +498,7 @@ final class MetaSim {
 
   private void settle() {
     recover();
-    steps(400); // for requests in flight, and for removed members to campaign
+    steps(400); // lets requests in flight finish, and removed members campaign
     recover();
     TxnRequest.Builder last = TxnRequest.newBuilder();
     last.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));

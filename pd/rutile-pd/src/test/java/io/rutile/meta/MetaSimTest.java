@@ -70,7 +70,8 @@ class MetaSimTest {
   }
 
   /**
-   * @param firstSeed only saves time: it is the first one that failed when this was written
+   * @param firstSeed the first seed that failed when the test was written; starting there only
+   *     saves time
    */
   private AbstractThrowableAssert<?, ?> assertFinds(MetaSim.Bug bug, long firstSeed) {
     return assertThatThrownBy(

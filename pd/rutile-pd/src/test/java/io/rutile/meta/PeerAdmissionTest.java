@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How member 1 of the initial members 1, 2 and 3 handles individual frames. */
+/** Tests how member 1 of a group with initial members 1, 2 and 3 handles individual frames. */
 class PeerAdmissionTest {
   private static final long GROUP = 7;
   private static final List<MemberRecord> FOUNDERS =

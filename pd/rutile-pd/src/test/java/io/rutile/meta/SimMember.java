@@ -176,7 +176,7 @@ final class SimMember {
     return gone;
   }
 
-  /** Whether it is up and not paused. */
+  /** Whether the member is up and not paused. */
   boolean runs() {
     return up && sim.nanos() >= pausedUntilNanos;
   }
@@ -277,7 +277,7 @@ final class SimMember {
         throw new AssertionError(
             broken.getMessage(), broken); // so that waiters do not mistake it for an expected error
       }
-      exit(); // a leader noticed the loss, which is the harmless outcome of that bug
+      exit(); // A leader noticed the data loss, which is the harmless outcome of the injected bug.
       return;
     }
     if (publishing.isDone()) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes a simulated group's members, one request at a time, and replaces a member whose volume is
- * lost. It also keeps those losses within the fault model.
+ * lost. It also permits only the volume losses that the fault model allows.
  */
 final class SimOperator {
   static final int MEMBERS_MIN = 3;
@@ -44,7 +44,10 @@ final class SimOperator {
         : null;
   }
 
-  /** Half of the new members take over the address of one that is gone, as a rebuilt one does. */
+  /**
+   * Adds a member. Half of the time it reuses the address of a member that is gone, if there is
+   * one, as a rebuilt member does.
+   */
   void add() {
     SimMember leader = leader();
     if (leader == null || leader.store().members().size() >= MEMBERS_MAX) {
@@ -77,7 +80,10 @@ final class SimOperator {
             .toCompletableFuture();
   }
 
-  /** Returns false if the group could not afford the loss. */
+  /**
+   * Wipes the member's volume. Does nothing and returns false if the group could not survive the
+   * loss now.
+   */
   boolean loseVolume(SimMember member) {
     SimMember leader = leader();
     if (leader == null || lost != null || !canLose(member, leader.voters())) {
@@ -91,8 +97,9 @@ final class SimOperator {
   }
 
   /**
-   * The others must know that the member has run. They must also be able to elect one that has
-   * applied the last membership change, which holds from one round trip after that change.
+   * Whether the group can survive the loss of the member's volume. The other members must know that
+   * this member has run. They must also be able to elect a leader that has applied the last
+   * membership change, which is the case one round trip after that change.
    */
   private boolean canLose(SimMember member, Set<Long> voters) {
     List<SimMember> others = sim.present().stream().filter(other -> other != member).toList();

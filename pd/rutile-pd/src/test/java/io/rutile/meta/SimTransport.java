@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Production's links and frames, with a {@link SimWire} in place of gRPC streams. */
+/**
+ * A transport that uses the production links and frames, with a {@link SimWire} in place of gRPC
+ * streams.
+ */
 final class SimTransport implements PeerTransport, LeaderClient {
   private static final long GROUP_ID = 3;
 
@@ -71,7 +74,10 @@ final class SimTransport implements PeerTransport, LeaderClient {
     return link != null;
   }
 
-  /** The store's thread may stall right after a send, while requests still check the lease. */
+  /**
+   * Fails if a leader enables another member's election while its own lease is valid. The store's
+   * thread may stall right after a send, while request threads keep checking the lease.
+   */
   private void requireNoLeaseIfElecting(Message message) {
     MessageType type = message.getMsgType();
     boolean elects =

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * rejections and the outcome of each snapshot to the sender.
  */
 final class SimWire {
-  /** A frame with one message, and the file if that is a snapshot. */
+  /** A frame with one message, and the snapshot file if the message is a snapshot. */
   record Packet(SimMember from, String address, PeerFrame frame, ByteString file) {}
 
   private record Flight(long arrivesNanos, long sequence, Packet packet, boolean lost) {}

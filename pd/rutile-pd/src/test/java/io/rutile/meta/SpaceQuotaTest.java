@@ -103,7 +103,7 @@ class SpaceQuotaTest {
     assertThat(store.footprint().totalBytes()).isBetween(HEAP_LIMIT * 4 / 10, HEAP_LIMIT * 6 / 10);
   }
 
-  /** An earlier release, or a larger heap, may have left more than fits now. */
+  /** An earlier release, or a run with a larger heap, may have left more data than fits now. */
   @Test
   void aClusterThatStartsOverTheLimitKeepsRunning() {
     for (int i = 0; i < 40; i++) {
@@ -115,7 +115,8 @@ class SpaceQuotaTest {
     write(put("/app/0", 4_000));
     write(put("/tidb/ddl/global_schema_version", 2));
     write(put("/tidb/ddl/global_schema_version", 3));
-    write(put(GapRecord.HISTORY + 1, 200)); // every ingest and range deletion writes one first
+    // Every ingest and range deletion first writes a gap record.
+    write(put(GapRecord.HISTORY + 1, 200));
     MetaKv.await(quota.grantLease(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
     RequestOp.Builder election = put("/app/leader", 10).toBuilder();
     election.getRequestPutBuilder().setLease(7);
@@ -227,7 +228,8 @@ class SpaceQuotaTest {
       for (int i = 0; i < 60; i++) {
         writes.add(clients.submit(() -> write(put("/app/b", 1))));
       }
-      // If each write waited for its own second, they would take twice as long as this.
+      // If each write waited one second in turn, the writes would take twice as long as this
+      // timeout.
       await().atMost(Duration.ofSeconds(30)).until(() -> writes.stream().allMatch(Future::isDone));
       assertThat(writes).allMatch(write -> write.state() == Future.State.SUCCESS);
       assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 10_000);

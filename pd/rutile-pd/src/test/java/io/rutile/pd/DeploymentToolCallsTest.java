@@ -25,9 +25,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The HTTP calls that TiDB Operator 1.6.6 and 2.0.1 make in {@code OperatorInteropTest}, and those
- * in the sources of TiUP, TiDB and BR, with the parts of PD 8.5's answers that they depend on. A
- * Service may send each call to any member, so all go to a follower.
+ * Tests the HTTP calls that TiDB Operator 1.6.6 and 2.0.1 make in {@code OperatorInteropTest}, and
+ * those found in the sources of TiUP, TiDB and BR. It checks the parts of PD 8.5's responses that
+ * these tools depend on. A Kubernetes Service may route a call to any member, so the test sends all
+ * calls to a follower.
  */
 class DeploymentToolCallsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -80,7 +81,7 @@ class DeploymentToolCallsTest {
           "config/rule_groups",
           "config/placement-rule/pd");
 
-  /** Each is a method, a page and a body. */
+  /** Each entry is a method, a relative path and a body. */
   private static final List<String> WRITES_THAT_NEED_A_LEADER =
       List.of(
           "POST config {\"schedule.leader-schedule-limit\":8}",
@@ -175,7 +176,10 @@ class DeploymentToolCallsTest {
     assertThat(expect(404, "DELETE", "members/name/gone", "")).contains("not found, pd");
   }
 
-  /** Before it restarts the leader, an Operator repeats this request until it has taken effect. */
+  /**
+   * Before TiDB Operator restarts the leader, it repeats the transfer request until it has taken
+   * effect.
+   */
   private void transferTheLeadership() {
     await()
         .atMost(TIMEOUT)
@@ -187,7 +191,10 @@ class DeploymentToolCallsTest {
     follower = group.follower();
   }
 
-  /** Operator 2 dereferences both leaders of any list that it gets. */
+  /**
+   * TiDB Operator 2 dereferences both {@code leader} and {@code etcd_leader} in any member list
+   * that it receives.
+   */
   private void duringAnElection() {
     String old = group.leader().name();
     group.stop(old);
@@ -216,7 +223,7 @@ class DeploymentToolCallsTest {
         .atMost(TIMEOUT)
         .until(() ->
             !send("GET", V1 + "members", "", ALLOW_FOLLOWER).join().body().contains("etcd_leader"));
-    // Each waits for an election, so they run at the same time.
+    // Each call waits for an election, so send them all concurrently.
     Stream.of(
             NEED_A_LEADER,
             NEED_A_STORE,
@@ -242,7 +249,7 @@ class DeploymentToolCallsTest {
     for (String page : List.of("members", "health", "status", "hotspot/regions/history")) {
       assertThat(send("GET", V1 + page, "", ALLOW_FOLLOWER).join().statusCode()).isEqualTo(200);
     }
-    // Members of earlier releases probe each other with this, and send no header.
+    // Members of earlier releases probe each other with this call, and send no header.
     expect(200, "GET", "ping", "");
   }
 
@@ -260,7 +267,7 @@ class DeploymentToolCallsTest {
     return answer.body();
   }
 
-  /** Takes a page or path to get, or else a method, a page and a body. */
+  /** Sends a call, given either as a path to GET, or as a method, a relative path and a body. */
   private CompletableFuture<HttpResponse<String>> send(String call) {
     String[] words = call.split(" ", 3);
     return words.length == 1

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Members that start without their data, and members that another cluster mistakes for one of its
+ * Tests members that start without their data, and members that another cluster mistakes for its
  * own.
  */
 class EmptyVolumeTest {
@@ -131,7 +131,8 @@ class EmptyVolumeTest {
           .hasMessageContaining("cluster ID mismatch");
       var kv = KVGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
       PutRequest put = PutRequest.newBuilder().setKey(MetaKv.key("key")).build();
-      // The first write could share its loop iteration with a stop.
+      // Write twice: the first write could succeed in the same loop iteration that stops the
+      // member.
       long revision = kv.put(put).getHeader().getRevision();
       assertThat(kv.put(put).getHeader().getRevision()).isGreaterThan(revision);
     }

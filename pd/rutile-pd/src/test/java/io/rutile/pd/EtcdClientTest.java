@@ -83,7 +83,7 @@ class EtcdClientTest {
     return pairs.stream().map(pair -> pair.getKey() + "=" + pair.getValue()).toList();
   }
 
-  /** For the alert PD_etcd_network_peer_latency. */
+  /** The alert PD_etcd_network_peer_latency uses this metric. */
   @Test
   void eachMemberExportsPeerRoundTripTimes() {
     HttpClient http = HttpClient.newHttpClient();
@@ -276,7 +276,7 @@ class EtcdClientTest {
     }
   }
 
-  /** TiDB and other clients may read it from etcd instead of PD's gRPC API. */
+  /** TiDB and other clients may read the safe point from etcd instead of PD's gRPC API. */
   @Test
   void theEtcdSafePointKeyMatchesPdsSafePoint() throws Exception {
     long point = group.timestamp();

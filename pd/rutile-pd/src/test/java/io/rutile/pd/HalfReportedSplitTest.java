@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Region lookups after a split, while only one of the new regions has reported. */
+/** Tests region lookups after a split, while only one of the new regions has reported. */
 class HalfReportedSplitTest {
   private static final Region BEFORE = PdHarness.region(2, "", "", 1, 1);
   private static final Region LOWER = PdHarness.region(4, "", "g", 3, 1);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member does when addresses change or are reused. */
+/** Tests how a member behaves when addresses change or are reused. */
 class MemberAddressTest {
   @TempDir static Path directory;
 

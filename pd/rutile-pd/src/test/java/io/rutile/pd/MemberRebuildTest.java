@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A PD member with corrupt files is rebuilt from the others, if they have a majority without it.
+ * A PD member with corrupt files is rebuilt from the other members, if they form a majority without
+ * it.
  */
 class MemberRebuildTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -156,7 +157,8 @@ class MemberRebuildTest {
       String name = follower.name();
       group.stop(name);
       truncate(files(name).resolve("identity"));
-      // The start fails where it first writes the identity, which is after the removal.
+      // Make the start fail when it first writes the identity file, which happens after the
+      // member's removal.
       Path obstacle = Files.createDirectory(files(name).resolve("identity.new"));
       assertThatThrownBy(() -> group.start(name)).hasMessageContaining("cannot write");
       assertThat(members(group)).hasSize(2);

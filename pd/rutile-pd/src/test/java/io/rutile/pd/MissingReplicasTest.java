@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Which regions a starting store has to wait for before it is ready. */
+/** Tests which regions a starting store has to wait for before it is ready. */
 class MissingReplicasTest {
   private static final MissingReplicas ONE = new MissingReplicas(1, 0);
 

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How the quotas appear through PD's own API, its metrics and its watches. */
+/** Tests the quotas through PD's own API, its metrics and its watches. */
 class PdApiQuotaTest {
   private static final String FULL = "database space exceeded";
   private static final String TOO_MANY = "too many watches";
@@ -121,7 +121,7 @@ class PdApiQuotaTest {
     assertThat(putLabel("another").statusCode()).isEqualTo(200);
   }
 
-  /** As after an upgrade from a release that accepted more data. */
+  /** This can happen after an upgrade from a release that accepted more data. */
   @Test
   void aPdThatStartsOverItsQuotaKeepsTheClusterServing() throws Exception {
     etcdPut("/app/large", 900_000, 0);

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** PD processes with a 160 MB heap, filled to their quota with the largest and smallest values. */
+/**
+ * Runs PD processes with a 160 MB heap, and fills their quota with very large and very small
+ * values.
+ */
 @Tag("night")
 class PdFullQuotaTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -208,7 +211,10 @@ class PdFullQuotaTest {
     }
   }
 
-  /** Waits through starts and elections, but fails at once if a process has died. */
+  /**
+   * Waits for the condition, retrying during startup and elections. Fails at once if a process has
+   * died.
+   */
   private void eventually(Callable<Boolean> condition) {
     await()
         .atMost(TIMEOUT)

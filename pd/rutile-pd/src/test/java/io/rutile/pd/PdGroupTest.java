@@ -263,7 +263,8 @@ class PdGroupTest {
 
       assertThat(request("POST", group.follower(), "/pd/api/v1/leader/transfer/third", "").body())
           .contains("The transfer command is submitted.");
-      // As in TiUP's rolling restart, the next request follows as soon as the leader is named.
+      // As in TiUP's rolling restart, the next request follows as soon as the new leader is
+      // reported.
       Awaitility.await()
           .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(1))

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests that are within the message limit, but would expand to many times their size. */
+/** Tests requests that are within the message limit, but would expand to many times their size. */
 class PdRequestMemoryTest {
   private static final String LARGE = "x".repeat(600_000);
 

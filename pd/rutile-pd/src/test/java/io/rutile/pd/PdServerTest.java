@@ -304,7 +304,10 @@ class PdServerTest {
     assertThat(number).isEqualTo(1001);
   }
 
-  /** Each request takes a millisecond of the window, so these use it up several times. */
+  /**
+   * Each request consumes a millisecond of the TSO window, so these requests exhaust it several
+   * times.
+   */
   @Test
   void timestampRequestsThatWaitForTheWindowKeepTheirOrder() throws Exception {
     var responses = new LinkedBlockingQueue<TsoResponse>();

@@ -59,7 +59,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Oversized requests, several at once, to a PD process with a 128 MB heap. */
+/** Sends concurrent oversized requests to a PD process with a 128 MB heap. */
 @Tag("night")
 class PdSmallHeapTest {
   private static final int REGIONS = 30_000;

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Snapshots and identity checks between real stores, over sockets and with a fast Raft clock. */
+/**
+ * Tests snapshots and identity checks between real meta stores, over sockets and with a fast Raft
+ * clock.
+ */
 class PeerTransportTest {
   private static final long GROUP = 7;
   private static final long CLUSTER = 100;
@@ -60,7 +63,10 @@ class PeerTransportTest {
     final RaftMetaStore store;
     final PeerService service;
 
-    /** Creates a group, or waits to be added to the leader's. */
+    /**
+     * Creates a new group if {@code leader} is null, and otherwise waits to be added to the
+     * leader's group.
+     */
     Node(long id, long cluster, @Nullable Node leader, int maxRequestBytes) throws IOException {
       Server server =
           NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))

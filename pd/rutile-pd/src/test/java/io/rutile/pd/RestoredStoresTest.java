@@ -22,7 +22,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a PD that has lost history learns about stores from their copies of its metadata. */
+/**
+ * Tests how a PD that has lost history recovers store records from the stores' copies of its
+ * metadata.
+ */
 class RestoredStoresTest {
   private static final String FIRST = "127.0.0.1:20161";
   private static final String SECOND = "127.0.0.1:20162";

@@ -26,7 +26,10 @@ class SlowStartTest {
     }
   }
 
-  /** Holds up the load until two minutes have passed for the thread that starts the member. */
+  /**
+   * Blocks region loading until two minutes have passed on the clock of the thread that starts the
+   * member.
+   */
   private static final class SlowLoadClock implements Clock {
     private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(10);
 

@@ -10,7 +10,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 class PdVariableTest {
-  /** A store's cluster, offline surgery and a comparison of clusters are never implicit. */
+  /**
+   * The exceptions are the store itself, offline repairs and cluster comparisons, whose cluster
+   * must never be implicit.
+   */
   @Test
   void everyToolDefaultsToTheVariable() {
     assertThat(

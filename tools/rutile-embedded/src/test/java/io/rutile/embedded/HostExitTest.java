@@ -70,7 +70,7 @@ class HostExitTest {
     }
   }
 
-  /** Its exit handler shows that it ran by changing the exit status. */
+  /** The host process. Its native exit handler changes the exit status, to show that it ran. */
   static final class Host {
     private Host() {}
 

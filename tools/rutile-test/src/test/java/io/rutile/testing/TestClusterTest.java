@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Process control, with shell scripts that speak the servers' protocol. */
+/** Tests process control, using shell scripts that speak the servers' protocol. */
 class TestClusterTest {
   private static final String PD = "echo ready pd:1; read line; echo ready replicated; exec cat";
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a one-phase commit that took effect although its response was lost. */
 @Timeout(30)
-@SuppressWarnings("deprecation") // The forwarders are under test too.
+@SuppressWarnings("deprecation") // The deprecated forwarding classes are under test too.
 class OnePhaseCommitTest {
   private static final byte[] LEFT = {'a'};
   private static final byte[] RIGHT = {'x'};

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests the raw client's handling of lost responses. */
 @Timeout(30)
-@SuppressWarnings("deprecation") // The forwarders are under test too.
+@SuppressWarnings("deprecation") // The deprecated forwarding classes are under test too.
 class RawClientTest {
   private static final byte[] KEY = {'k'};
   private static final byte[] VALUE = {'v'};

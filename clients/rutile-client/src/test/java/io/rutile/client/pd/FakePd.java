@@ -108,7 +108,7 @@ final class FakePd implements AutoCloseable {
     silent = false;
   }
 
-  /** Stops the leader, which the others still name. */
+  /** Stops the leader. The other members still report it as the leader. */
   void stopLeader() {
     servers.get(leader).shutdownNow();
   }

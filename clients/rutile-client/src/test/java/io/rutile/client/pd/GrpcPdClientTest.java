@@ -68,7 +68,10 @@ class GrpcPdClientTest {
     assertThat(client.allocId(1).join()).isEqualTo(1);
   }
 
-  /** Otherwise, every known member may be gone by the time the client looks for a new leader. */
+  /**
+   * Without a refresh, every known member may be gone by the time the client looks for a new
+   * leader.
+   */
   @Test
   void refreshDiscoversNewMembers() {
     pd.join(1);
@@ -103,7 +106,8 @@ class GrpcPdClientTest {
   }
 
   /**
-   * Until there is a new leader, the members name the old one, and the request is not resent to it.
+   * The members report the frozen leader until a new one is elected. The request must not be resent
+   * to the frozen leader meanwhile.
    */
   @Test
   void tsoFailsOverFromAFrozenLeader() throws Exception {

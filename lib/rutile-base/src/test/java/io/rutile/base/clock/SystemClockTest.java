@@ -20,7 +20,7 @@ class SystemClockTest {
     }
   }
 
-  /** The kernel's uptime includes suspended time, as a lease must. */
+  /** The kernel's uptime includes time spent suspended, which a lease clock must count too. */
   @Test
   @EnabledOnOs(OS.LINUX)
   void monotonicTimeIsTheTimeSinceBoot() throws IOException {

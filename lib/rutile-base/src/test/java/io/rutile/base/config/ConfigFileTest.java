@@ -97,7 +97,7 @@ class ConfigFileTest {
     return pick(random, "", "\uFEFF") + text.replace("\n", pick(random, "\n", "\r\n"));
   }
 
-  /** As TOML 1.0, which is what TiKV and deployment tools read. */
+  /** Parses the text as TOML 1.0, the version that TiKV and deployment tools read. */
   private static Map<String, Object> load(String text) {
     TomlParseResult toml = Toml.parse(TomlText.stripBom(text), TomlVersion.V1_0_0);
     assertThat(toml.errors()).as(text).isEmpty();

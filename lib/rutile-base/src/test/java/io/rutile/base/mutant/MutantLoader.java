@@ -65,7 +65,8 @@ public final class MutantLoader extends ClassLoader {
       throw new IllegalArgumentException("no method to change for mutant " + mutant);
     }
     byte[] changed = transform(model, mutant.methodName(), mutant.transform());
-    // Any transform re-encodes the method, so the original bytes are no baseline.
+    // Any transform re-encodes the method, so compare with a no-op transform rather than with the
+    // original bytes.
     if (Arrays.equals(changed, transform(model, mutant.methodName(), CodeTransform.ACCEPT_ALL))) {
       throw new IllegalArgumentException("mutant " + mutant + " changes nothing");
     }

@@ -35,7 +35,9 @@ public final class Mutations {
     return replaceBody(CodeBuilder::return_);
   }
 
-  /** {@code Math.min(a, b)} on longs becomes a, or b. */
+  /**
+   * Replaces {@code Math.min(a, b)} on longs with a if {@code first} is set, and with b otherwise.
+   */
   public static CodeTransform insteadOfMin(boolean first) {
     return (builder, element) -> {
       boolean isMin =

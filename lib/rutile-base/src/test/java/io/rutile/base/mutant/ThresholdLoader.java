@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  * of {@link Thresholds#value}. The classes that other tests use stay as they are.
  */
 final class ThresholdLoader extends ClassLoader {
-  /** Packages without thresholds, and the native calls with their types: those exist only once. */
+  /**
+   * Packages that are not reloaded: those without thresholds, and the native bindings with their
+   * types, which must be loaded only once.
+   */
   private static final List<String> SHARED =
       List.of(
           "io.rutile.base.",
@@ -39,13 +42,19 @@ final class ThresholdLoader extends ClassLoader {
           "io.rutile.engine.rocks.ffi.",
           "io.rutile.engine.zstd.");
 
-  /** It has a threshold, and no shared class refers to it. */
+  /**
+   * This class is reloaded despite its package: it has a threshold, and no shared class refers to
+   * it.
+   */
   private static final String NOT_SHARED = "io.rutile.engine.api.NeighborLookup";
 
   private static final String MARKER = Threshold.class.getName().replace('.', '/');
   private static final ClassDesc VALUES = ClassDesc.of(Thresholds.class.getName());
 
-  /** By internal class name and field name, inherited fields included. Guarded by this. */
+  /**
+   * Threshold indexes by internal class name and field name, including inherited fields. Guarded by
+   * this.
+   */
   private final Map<String, Map<String, Integer>> indexes = new HashMap<>();
 
   ThresholdLoader() {

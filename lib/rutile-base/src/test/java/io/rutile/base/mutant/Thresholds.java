@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The values of the {@link io.rutile.base.threshold.Threshold}s in a {@link DrawsThresholds} test.
- * Each depends only on the seed and the field's name, so a seed replays whichever classes were
- * loaded before it. {@code -Drutile.thresholds=REGEX} draws only those with a matching name.
+ * Each value depends only on the seed and the field's name, so a seed replays regardless of which
+ * classes were loaded earlier. {@code -Drutile.thresholds=REGEX} draws only the thresholds with a
+ * matching name.
  *
- * <p>One test at a time draws; any thread may read.
+ * <p>Only one test may draw at a time. Any thread may read the values.
  */
 public final class Thresholds {
   private static final Pattern SELECTED =
@@ -28,7 +29,10 @@ public final class Thresholds {
 
   private Thresholds() {}
 
-  /** Gives every threshold its value for a seed. No object that has read one may be used later. */
+  /**
+   * Gives every threshold its value for a seed. Objects that read a threshold before this call must
+   * not be used afterwards.
+   */
   public static synchronized void draw(long newSeed) {
     if (!inTest) {
       throw new IllegalStateException("the test must be annotated with @DrawsThresholds");
@@ -37,7 +41,9 @@ public final class Thresholds {
     publish();
   }
 
-  /** What rewritten code calls instead of reading the field. */
+  /**
+   * Returns a threshold's current value. Rewritten code calls this instead of reading the field.
+   */
   public static int value(int index) {
     return values[index];
   }
@@ -74,7 +80,10 @@ public final class Thresholds {
     values = DECLARED.stream().mapToInt(Thresholds::valueOf).toArray();
   }
 
-  /** Both ends are likely, and so is every order of magnitude between them. */
+  /**
+   * Draws a value between the minimum and the default. Both ends are likely, and so is every order
+   * of magnitude between them.
+   */
   private static int valueOf(Declared threshold) {
     if (seed == null || !SELECTED.matcher(threshold.name()).find()) {
       return threshold.standard();

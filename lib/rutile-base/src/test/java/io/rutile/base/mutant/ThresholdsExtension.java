@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /** Implements {@link DrawsThresholds}. */
 final class ThresholdsExtension implements InvocationInterceptor {
-  /** One for the JVM, so that each class is loaded and compiled only once more. */
+  /** Shared by all tests in the JVM, so that each class is reloaded and recompiled only once. */
   private static final ThresholdLoader LOADER = new ThresholdLoader();
 
   @Override

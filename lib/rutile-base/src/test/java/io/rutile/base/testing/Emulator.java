@@ -19,7 +19,10 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** A cloud emulator from the PATH, running on loopback. {@code .ci/install-emulators} has them. */
+/**
+ * A cloud emulator from the PATH, running on loopback. {@code .ci/install-emulators} installs the
+ * emulators.
+ */
 public final class Emulator implements AutoCloseable {
   public static final String AZURE_ACCOUNT = "tester";
   public static final String AZURE_KEY = Base64.getEncoder().encodeToString(new byte[64]);
@@ -54,7 +57,7 @@ public final class Emulator implements AutoCloseable {
   }
 
   /**
-   * @param command words between spaces, in which {@code PORT} stands for a free port
+   * @param command a space-separated command line, in which {@code PORT} stands for a free port
    */
   private static Emulator start(Path directory, String command, Map<String, String> environment)
       throws IOException {

@@ -6,10 +6,10 @@ import java.net.ServerSocket;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Allocates ports for servers that must know theirs before they start, or restart on the same one.
- * The ports are below the ephemeral range, where an outgoing connection could take one before the
- * server binds it. A process cycles through all ports before it reuses one, and processes start at
- * different offsets. Thread-safe.
+ * Allocates ports for servers that must know their port before they start, or that restart on the
+ * same port. The ports are below the ephemeral range, so that an outgoing connection cannot take
+ * one before the server binds it. A process cycles through all ports before it reuses one, and
+ * processes start at different offsets. Thread-safe.
  */
 public final class FreePorts {
   private static final int FIRST = 10_000;

@@ -4,7 +4,10 @@ package io.rutile.base.testing;
 public final class Nightly {
   private Nightly() {}
 
-  /** {@code brief} with {@code -Drutile.night.seconds=0}, as in CI, and otherwise {@code full}. */
+  /**
+   * Returns {@code brief} if {@code -Drutile.night.seconds=0} is set, as in CI, and {@code full}
+   * otherwise.
+   */
   public static int rounds(int brief, int full) {
     return Long.getLong("rutile.night.seconds", 1) == 0 ? brief : full;
   }

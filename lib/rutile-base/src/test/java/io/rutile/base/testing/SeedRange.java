@@ -14,7 +14,10 @@ import java.util.function.LongConsumer;
 public record SeedRange(int count, Duration time) {
   private static final int COVERAGE_FACTOR = 5;
 
-  /** A fixed number of seeds for the default build; {@code -Drutile.seconds=N} sets a time. */
+  /**
+   * A fixed number of seeds for the default build. With {@code -Drutile.seconds=N}, seeds run for
+   * that long instead.
+   */
   public static SeedRange of(int count) {
     Long seconds = Long.getLong("rutile.seconds");
     return seconds == null
@@ -22,13 +25,16 @@ public record SeedRange(int count, Duration time) {
         : new SeedRange(1, Duration.ofSeconds(seconds));
   }
 
-  /** At least {@code count} seeds, for {@code -Drutile.night.seconds} or else {@code time}. */
+  /**
+   * Runs at least {@code count} seeds, and continues for {@code -Drutile.night.seconds}, which
+   * defaults to {@code time}.
+   */
   public static SeedRange nightly(int count, Duration time) {
     return new SeedRange(
         count, Duration.ofSeconds(Long.getLong("rutile.night.seconds", time.toSeconds())));
   }
 
-  /** Whether one seed is being replayed, which cannot be expected to reach every probe. */
+  /** Whether a single seed is being replayed. One seed cannot be expected to reach every probe. */
   public static boolean isReplay() {
     return Long.getLong("rutile.seed") != null;
   }
@@ -39,8 +45,9 @@ public record SeedRange(int count, Duration time) {
   }
 
   /**
-   * Also runs further seeds, up to {@link #COVERAGE_FACTOR} times the count, until the rare states
-   * that the caller requires have been reached. New seeds would otherwise miss one by chance.
+   * Runs the seeds, and then further ones until {@code covered} reports that the required rare
+   * states have been reached, up to {@link #COVERAGE_FACTOR} times the count in total. Otherwise a
+   * new range of seeds could miss a rare state by chance.
    */
   public int forEach(LongConsumer simulation, BooleanSupplier covered) {
     long start = System.nanoTime();

@@ -188,7 +188,7 @@ class KmsMasterKeyTest {
             KmsException.class, e -> assertThat(e.category()).isEqualTo(ErrorCategory.RETRY_LATER));
   }
 
-  /** Fails unless every data key that was used is available. */
+  /** Opens the data keys. Fails unless every data key used so far is available. */
   private FileKeys start(MasterKeySettings master, MasterKeySettings previous) {
     return new EncryptionSettings("aes256-ctr", PERIOD, master, previous)
         .keys(directory, inUse, kms, clock);

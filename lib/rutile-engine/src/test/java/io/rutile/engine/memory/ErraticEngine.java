@@ -132,7 +132,10 @@ public final class ErraticEngine extends ForwardingEngine {
       return super.seek(key, prefix);
     }
 
-    /** No cursor can step to the empty key, which leaves it on no entry. */
+    /**
+     * Simulates a refusal by stepping to the empty key, which always fails and leaves the cursor
+     * invalid.
+     */
     @Override
     public int trySteps(byte[] key, int prefix, int maxSteps) {
       mayMiss();

@@ -56,7 +56,10 @@ final class MemoryFaults implements FileIntegrity {
     badBlobs.clear();
   }
 
-  /** A blob is identified by its key and value, and is gone once the key was deleted. */
+  /**
+   * Forgets the corrupt blobs whose keys have been deleted. A blob is identified by its key and
+   * value.
+   */
   void onChange(MemoryState state) {
     if (!badBlobs.isEmpty()) {
       badBlobs.keySet().removeIf(key -> state.tree(Cf.DEFAULT).get(key) == null);

@@ -117,7 +117,7 @@ public final class MemoryKvEngine implements KvEngine {
         true);
   }
 
-  /** What a disk snapshot would hold now; this engine stays open. */
+  /** Returns a copy of the current state, like a disk snapshot. This engine stays open. */
   public synchronized MemoryKvEngine image() {
     return new MemoryKvEngine(current);
   }

@@ -19,10 +19,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory Raft log that simulates power loss. It holds the groups twice, as written and as
- * durable, sharing the entries' bytes, along with the batches between the two. {@link #crash} keeps
- * the durable state and a prefix of those batches. A torn last batch is the same as an absent one,
- * since recovery drops it.
+ * An in-memory Raft log that simulates power loss. It keeps two copies of the groups, the written
+ * state and the durable state, which share the entries' bytes. It also keeps the unsynced batches.
+ * {@link #crash} keeps the durable state and a prefix of those batches. A torn last batch is the
+ * same as an absent one, since recovery drops it.
  *
  * <p>Thread-safe.
  */
@@ -63,7 +63,7 @@ public final class MemoryRaftLog implements RaftLog {
     return new MemoryRaftLog(current);
   }
 
-  /** What a disk snapshot would hold now; this log stays open. */
+  /** Returns a copy of the current state, like a disk snapshot. This log stays open. */
   public synchronized MemoryRaftLog image() {
     return new MemoryRaftLog(current.copy());
   }

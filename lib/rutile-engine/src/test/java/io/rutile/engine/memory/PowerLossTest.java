@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Which states a power loss can leave in the memory engines. */
+/** Tests which states a power loss can leave in the memory engines. */
 class PowerLossTest {
   @Seeds(20)
   void engineKeepsSyncedWritesAndAPrefixOfTheRest(long seed) {

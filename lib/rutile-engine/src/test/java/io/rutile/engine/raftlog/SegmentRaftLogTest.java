@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files, purge and failures of the segment log. */
+/** Tests the segment log's file handling, purging and failures. */
 class SegmentRaftLogTest {
   private static final RaftLogConfig TINY = new RaftLogConfig(4096, 16 << 10, true, 0);
 

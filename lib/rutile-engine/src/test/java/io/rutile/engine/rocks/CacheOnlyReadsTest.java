@@ -71,7 +71,8 @@ class CacheOnlyReadsTest {
           List<String> cold = cacheOnly(engine, read);
           List<String> expected = read.get();
           if (kind == FORWARD_SCAN) {
-            // The block reader does not cache every block that RocksDB's iterator touches.
+            // The block reader does not cache every block that RocksDB's iterator touches, so scan
+            // once with the iterator to warm the cache.
             assertThat(scan(snapshot, row, true, ReadOptions.DEFAULT)).isEqualTo(expected);
           }
           List<String> warm = cacheOnly(engine, read);

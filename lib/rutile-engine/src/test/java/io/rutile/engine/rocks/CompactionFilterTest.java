@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compaction filters written in Java, which RocksDB's own threads call. */
+/** Tests compaction filters written in Java, which RocksDB's own threads call. */
 @Timeout(60)
 class CompactionFilterTest {
   private static final int RECORDS = 20_000;
@@ -189,7 +189,7 @@ class CompactionFilterTest {
         try {
           work.run();
         } catch (EngineException e) {
-          return; // It is closed, or about to be.
+          return; // The engine is closed, or about to be.
         }
       }
     }
@@ -208,7 +208,7 @@ class CompactionFilterTest {
     }
   }
 
-  /** The process exits at whatever point of a filtered compaction the signal arrives. */
+  /** The process must exit no matter when the signal arrives during a filtered compaction. */
   @ParameterizedTest
   @ValueSource(ints = {0, 40, 90, 150})
   @Tag("night")

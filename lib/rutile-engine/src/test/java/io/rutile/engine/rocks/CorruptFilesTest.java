@@ -115,7 +115,8 @@ class CorruptFilesTest {
     try (RocksKvEngine engine = open()) {
       flipMiddle(writeFlushed(engine, "b"));
     }
-    for (int start = 0; start < 2; start++) { // the second start is already above the trigger
+    // On the second start, L0 is already above the stop trigger.
+    for (int start = 0; start < 2; start++) {
       try (RocksKvEngine engine = open()) {
         for (int i = 0; i < 10; i++) {
           write(engine, "b");

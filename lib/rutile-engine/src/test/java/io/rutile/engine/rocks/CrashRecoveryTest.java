@@ -52,7 +52,7 @@ class CrashRecoveryTest {
   /** Without compactions, no file changes while the directory is copied. */
   private static RocksConfig config() {
     Map<String, String> settings = new HashMap<>();
-    settings.put("rocksdb.wal-bypass-bytes-per-sec", "1"); // must have no effect
+    settings.put("rocksdb.wal-bypass-bytes-per-sec", "1"); // This setting must have no effect.
     settings.put("rocksdb.max-background-jobs", "8");
     for (Cf cf : Cf.values()) {
       settings.put("rocksdb." + cf.wireName() + "cf.disable-auto-compactions", "true");
@@ -113,7 +113,7 @@ class CrashRecoveryTest {
     try (Recording syncs = new Recording()) {
       syncs.enable("jdk.FileForce").withoutThreshold();
       syncs.start();
-      write(Cf.RAFT, value(random, 8)); // finds the memtable full
+      write(Cf.RAFT, value(random, 8)); // This write finds the memtable full.
       syncs.dump(events);
     } finally {
       engine.configure(config());

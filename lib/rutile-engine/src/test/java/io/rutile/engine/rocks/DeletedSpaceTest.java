@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Estimates of a range's size, and compactions of deleted data. */
+/** Tests range size estimates and the compaction of deleted data. */
 class DeletedSpaceTest {
   private static final int KEYS = 8000;
   private static final int VALUE_BYTES = 2000;

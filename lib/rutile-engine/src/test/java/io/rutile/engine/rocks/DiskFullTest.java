@@ -131,7 +131,7 @@ class DiskFullTest {
       }
       Path filler = fill();
       for (int second = 0; second < 30; second++) {
-        engine.maintain(); // flushes idle memtables
+        engine.maintain(); // Maintenance flushes idle memtables.
       }
       List<Runnable> operations =
           List.of(engine::flush, () -> engine.compactRange(Cf.DEFAULT, key(0), key(1), false));
@@ -154,7 +154,7 @@ class DiskFullTest {
         RocksKvEngine.open(disk.resolve("db"), config, Map.of(), keys(Duration.ofDays(7)))) {
       WriteBatch batch = engine.newWriteBatch();
       batch.put(Cf.RAFT, key(0), new byte[6 << 20]);
-      engine.write(batch, true); // the next write switches the WAL
+      engine.write(batch, true); // The next write switches the WAL.
       Path filler = fill();
       assertThatThrownBy(() -> put(engine, 1))
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
@@ -166,7 +166,7 @@ class DiskFullTest {
     }
   }
 
-  /** A writer that waited inside RocksDB would keep the recovery from flushing. */
+  /** A writer that blocked inside RocksDB would prevent error recovery from flushing. */
   @Test
   void theEngineResumesAfterTheDiskFillsDuringAWriteStall() throws Exception {
     RocksConfig config =
@@ -355,7 +355,10 @@ class DiskFullTest {
             event.hasField("path") && String.valueOf(event.getString("path")).endsWith(".log"));
   }
 
-  /** A refused frame that stayed in the file would repeat the next segment's first sequence. */
+  /**
+   * If a rejected frame stayed in the file, it would have the same sequence number as the next
+   * segment's first frame.
+   */
   @Test
   void raftLogAcceptsAFrameWhenOnlyPreallocationFails() throws IOException {
     RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);

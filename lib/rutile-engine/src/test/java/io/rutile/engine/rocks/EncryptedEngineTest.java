@@ -100,7 +100,10 @@ class EncryptedEngineTest {
         .sum();
   }
 
-  /** Snapshots and imports are ingested by link, and once more from the same file after a crash. */
+  /**
+   * Snapshots and imports are ingested through a hard link, and the same file is ingested again
+   * after a crash.
+   */
   @Test
   void ingestingALinkLeavesTheFileUnchanged() throws IOException {
     Path db = directory.resolve("db");
@@ -240,7 +243,10 @@ class EncryptedEngineTest {
     }
   }
 
-  /** One record in 256 ends with a zero byte of ciphertext, which is no part of the torn tail. */
+  /**
+   * One record in 256 ends with a zero byte of ciphertext, which must not be mistaken for part of
+   * the torn tail.
+   */
   @Test
   void zerosAreCutFromAManifestOnlyAfterItsLastRecord() throws IOException {
     FileKeys keys = keys("ab");

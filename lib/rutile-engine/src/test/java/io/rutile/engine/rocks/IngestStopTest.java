@@ -28,7 +28,9 @@ class IngestStopTest {
 
   @TempDir Path directory;
 
-  /** Each flush waits for a write, which a write stop would hold back. */
+  /**
+   * Blocks each flush until a concurrent write has completed. A write stop would block that write.
+   */
   private static final class WriteDuringFlush extends AbstractEventListener {
     final CompletableFuture<Void> flushing = new CompletableFuture<>();
     final CompletableFuture<Void> written = new CompletableFuture<>();

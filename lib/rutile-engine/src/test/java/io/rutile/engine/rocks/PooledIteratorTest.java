@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Scans of one snapshot share iterators, and none sees the bounds or position of an earlier one.
+ * Scans of one snapshot share iterators, but no scan may see the bounds or position of an earlier
+ * one.
  */
 class PooledIteratorTest {
   private static final int ROWS = 3_000;

@@ -55,7 +55,7 @@ class PrefixCursorTest {
     }
   }
 
-  /** Rows among runs of tombstones, with staged changes on top, and any mix of moves. */
+  /** Applies random cursor moves to rows among runs of tombstones, with staged changes on top. */
   @Seeds(6)
   @DrawsThresholds
   void showsExactlyTheEntriesOfItsPrefix(long seed, @TempDir Path path) {

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tables that share SST files, of which one hardly compresses and the other shrinks to 2%. */
+/**
+ * Tests estimates for tables that share SST files, where some tables hardly compress and another
+ * shrinks to 2%.
+ */
 class RangeEstimatesTest {
   private static final int VALUE_BYTES = 10_000;
   private static final int RANDOM_ROWS = 200;

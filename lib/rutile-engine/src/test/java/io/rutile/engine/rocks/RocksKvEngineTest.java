@@ -189,13 +189,14 @@ class RocksKvEngineTest {
     }
   }
 
-  /** The memtable entries that RocksDB skips in three lookups of deleted keys. */
+  /** Returns the number of memtable entries that RocksDB skips in three lookups of deleted keys. */
   private long steps(RocksKvEngine engine, int keys) throws RocksDBException {
     byte[] key = key(keys / 2);
     try (Options options = new Options().setCreateIfMissing(true);
         RocksDB counting = RocksDB.open(options, temporary.resolve("counts" + keys).toString());
         EngineSnapshot snapshot = engine.snapshot()) {
-      counting.setPerfLevel(PerfLevel.ENABLE_COUNT); // the default, which scans rely on
+      // This is the default level, which scans rely on.
+      counting.setPerfLevel(PerfLevel.ENABLE_COUNT);
       PerfContext counts = counting.getPerfContext();
       counts.reset();
       try (PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {

@@ -41,7 +41,10 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever happens to the WAL, the engine opens with a prefix of its writes, or not at all. */
+/**
+ * Whatever happens to the WAL, the engine either opens with a prefix of its writes or refuses to
+ * open.
+ */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // RocksDB may spin
@@ -170,7 +173,10 @@ class WalRecoveryTest {
     }
   }
 
-  /** The sequence number must outlive the WAL, and the files that held the last writes. */
+  /**
+   * The sequence number must survive the deletion of the WAL and of the SST files that held the
+   * last writes.
+   */
   @Test
   void writesThatLeaveNoDataAreNotTakenForLost() {
     for (int keyCount : new int[] {0, 1, 5_000}) {
@@ -243,7 +249,7 @@ class WalRecoveryTest {
     assertRefused();
   }
 
-  /** The cut is in the first, a middle or the last fragment. */
+  /** The record is truncated in its first, a middle or its last fragment. */
   @Test
   void halfARecordInAPartlyFlushedWalIsIgnored() throws IOException {
     for (int kilobytes : new int[] {8, 60, 97}) {
@@ -283,7 +289,10 @@ class WalRecoveryTest {
     assertThatThrownBy(() -> open().close()).matches(EngineException::isCorruption);
   }
 
-  /** Returns the WAL that the lock CF still needs. The one after it is empty. */
+  /**
+   * Writes and flushes only the default CF. Returns the WAL that the lock CF still needs; the next
+   * WAL is empty.
+   */
   private Path writePartlyFlushed() throws IOException {
     try (RocksKvEngine engine = open()) {
       write(engine, 0, 100);

@@ -21,7 +21,7 @@ class WalSyncTest {
       database.disableFileDeletions();
       for (int round = 0; round < 3; round++) {
         if (round == 1) {
-          sync.onOpened(database); // Before this, it has to list the directory.
+          sync.onOpened(database); // Until this call, the WAL sync has to list the directory.
         }
         Path written = EngineDirectory.walFiles(directory).getFirst();
         assertThat(sync.takePrevious()).isEmpty();

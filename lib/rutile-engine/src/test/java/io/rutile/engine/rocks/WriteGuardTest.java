@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link DiskFullTest} covers full disks. */
+/** Tests write stalls. {@link DiskFullTest} covers full disks. */
 class WriteGuardTest {
   private static final int VALUE_BYTES = 200_000;
 

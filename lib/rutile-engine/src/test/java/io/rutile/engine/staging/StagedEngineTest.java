@@ -54,10 +54,10 @@ class StagedEngineTest {
   /** Runs before and after each write to the engine beneath. */
   private Runnable aroundWrite = () -> {};
 
-  /** Changes by a compaction filter, which the engine does not count. */
+  /** The number of changes made by a compaction filter, which the engine does not count. */
   private int filtered;
 
-  /** What the next ingest changes. */
+  /** The changes that the next ingest applies. */
   private EncodedBatch ingested = new EncodedBatch();
 
   private final StagedEngine engine = new StagedEngine(new Watched(), STAGED_KEYS, STORED_LOCKS);
@@ -456,7 +456,10 @@ class StagedEngineTest {
     engine.write(batch, false);
   }
 
-  /** Each batch moves a writer's lock and counts in the write CF, so a torn snapshot shows. */
+  /**
+   * Each batch moves a writer's lock and increments a counter in the write CF, so a torn snapshot
+   * is detected.
+   */
   @Test
   void snapshotsAreAtomicAndMonotonicWhileOthersWrite() throws Exception {
     int writers = 3;

@@ -12,7 +12,10 @@ import java.util.jar.JarFile;
 import org.junit.jupiter.api.Test;
 
 class ZstdLibraryTest {
-  /** Such a lookup also finds RocksDB's incompatible copy of zstd, depending on when that loads. */
+  /**
+   * {@code SymbolLookup.loaderLookup} can also find RocksDB's incompatible copy of zstd, depending
+   * on when RocksDB is loaded.
+   */
   @Test
   void zstdDoesNotSearchOtherLibrariesForItsFunctions() throws Exception {
     File file = new File(Zstd.class.getProtectionDomain().getCodeSource().getLocation().toURI());

@@ -2,7 +2,9 @@ package io.rutile.raft.golden;
 
 import java.util.random.RandomGenerator;
 
-/** Always the same offset into a range: election timeouts that a script can count on. */
+/**
+ * Always returns the same offset into a range, so that scripts have predictable election timeouts.
+ */
 record FixedJitter(int offset) implements RandomGenerator {
   @Override
   public int nextInt(int origin, int bound) {

@@ -15,7 +15,9 @@ import io.rutile.raft.log.UnavailableException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A disk in memory: only what was written by {@link #write} is there. */
+/**
+ * In-memory Raft storage that stands for the disk: a Ready is durable only after {@link #write}.
+ */
 public final class MemoryStorage implements RaftStorage {
   private final List<Entry> entries = new ArrayList<>();
   private HardState hardState = HardState.getDefaultInstance();
@@ -25,10 +27,10 @@ public final class MemoryStorage implements RaftStorage {
   private long applied;
   private ConfState appliedConfState = ConfState.getDefaultInstance();
 
-  /** While false, {@link #snapshot} says that it is being made. */
+  /** While false, {@link #snapshot} reports that the snapshot is temporarily unavailable. */
   public boolean snapshotAvailable = true;
 
-  /** A log that begins after {@code index}, with that many entries compacted away. */
+  /** Returns a storage whose log has been compacted up to and including {@code index}. */
   public static MemoryStorage startingAt(long index, long term, ConfState confState) {
     MemoryStorage storage = new MemoryStorage();
     storage.truncatedIndex = index;
@@ -71,7 +73,7 @@ public final class MemoryStorage implements RaftStorage {
     this.hardState = state;
   }
 
-  /** The state machine is durable up to here. */
+  /** Records that the state machine is durable up to {@code index}. */
   public void recordApplied(long index, ConfState state) {
     applied = index;
     appliedConfState = state;

@@ -276,7 +276,10 @@ final class ScriptWorld {
     }
   }
 
-  /** {@code cut A B}: nothing gets from A to B any more; {@code cut A}: A is on its own. */
+  /**
+   * {@code cut A B} drops all later messages from A to B. {@code cut A} isolates A in both
+   * directions.
+   */
   private void cut(List<String> args) {
     if (args.size() > 1) {
       cutLinks.add(args.get(0) + ">" + args.get(1));

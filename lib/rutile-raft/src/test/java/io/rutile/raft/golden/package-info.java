@@ -1,7 +1,8 @@
 /**
- * Golden scripts: a small language that drives nodes by hand, and the full trace of what they do.
+ * Golden scripts: a small language that drives nodes step by step, and the full trace of what they
+ * do.
  *
- * <p>One thread; nodes, disks and network of a script live in one {@link
+ * <p>Single-threaded. A script's nodes, disks and network live in one {@link
  * io.rutile.raft.golden.ScriptWorld}.
  */
 @NullMarked

@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Quorum arithmetic against definitions that are too slow to use. */
+/** Checks quorum arithmetic against brute-force reference implementations. */
 class QuorumTest {
   private static final int ROUNDS = 20_000;
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The order of eviction, with a limit of 12 MB and a hard limit of 14 MB. */
+/** Tests the eviction order, with a limit of 12 MB and a hard limit of 14 MB. */
 class NetworkBuffersTest {
   private static final int MB = 1 << 20;
 

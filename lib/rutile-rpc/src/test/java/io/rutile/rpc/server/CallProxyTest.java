@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Measures the real memory of a forwarded stream that is not read, regardless of its quota. */
+/**
+ * Measures the memory that an unread forwarded stream really holds, rather than what its quota
+ * reports.
+ */
 @Timeout(60)
 class CallProxyTest {
   private static final int MB = 1 << 20;
@@ -78,7 +81,8 @@ class CallProxyTest {
   }
 
   /**
-   * Sends 500 responses to the client, between large ones to another call on the onward connection.
+   * Sends 500 responses to the client that does not read. They are interleaved with large responses
+   * to another call on the proxy's outgoing connection.
    */
   private void fill(FrameClient unread, int responseBytes) throws Exception {
     unread.open();

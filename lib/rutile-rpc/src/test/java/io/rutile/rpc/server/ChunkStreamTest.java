@@ -84,7 +84,8 @@ class ChunkStreamTest {
   @Test
   void anAbandonedStreamGivesWayToANewOne() throws Exception {
     Client abandoned = admitted();
-    // Its chunks may still be queued at first, and an active stream is not evicted.
+    // Retry, because the abandoned stream's chunks may still be queued at first, and an active
+    // stream is not evicted.
     await()
         .until(() -> {
           clock.advanceNanos(StreamLimit.IDLE_TIMEOUT.toNanos());

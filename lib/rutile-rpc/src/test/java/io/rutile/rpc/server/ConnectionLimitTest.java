@@ -20,7 +20,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConnectionLimitTest {
   private static final int LIMIT = 40;
 
-  /** Leaked connections are silent, or have begun HTTP/2 as a gRPC channel does. */
+  /**
+   * A leaked connection either sends nothing, or sends only the HTTP/2 preface, like a gRPC
+   * channel.
+   */
   @ParameterizedTest
   @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   @ValueSource(strings = {"", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"})

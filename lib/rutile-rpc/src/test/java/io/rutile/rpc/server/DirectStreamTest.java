@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 class DirectStreamTest {
   private static final int WINDOW_BYTES = 64 << 10;
 
-  // Real names, because a method's name decides the right that it needs.
+  // These use real RPC names, because a method's name determines the right that it requires.
   static final MethodDescriptor<BytesValue, BytesValue> FOR_CLIENTS = method("BatchCommands");
   static final MethodDescriptor<BytesValue, BytesValue> FOR_SERVERS = method("BatchRaft");
   static final MethodDescriptor<BytesValue, BytesValue> FILTERED = method("KvGet");
@@ -141,7 +141,7 @@ class DirectStreamTest {
     assertThat(sentDirectly).hasValueGreaterThan(messages / 2);
   }
 
-  /** Such a client pings after every message that it receives. */
+  /** A client that auto-tunes its window pings after every message that it receives. */
   @Test
   void aClientThatTunesItsWindowIsNotDisconnectedForItsPings() throws Exception {
     channel = client().initialFlowControlWindow(WINDOW_BYTES).build();
@@ -186,7 +186,10 @@ class DirectStreamTest {
     }
   }
 
-  /** Sends bursts on one call, and expects each back, in order, before the next. */
+  /**
+   * Sends bursts of messages on one call, and expects each burst to be echoed in order before it
+   * sends the next.
+   */
   private void echo(
       CallOptions options, SplittableRandom random, int bursts, int maxBurst, int maxBytes)
       throws Exception {

@@ -60,7 +60,7 @@ final class FrameClient implements AutoCloseable {
     return lastStream;
   }
 
-  /** The next status to arrive, which must be that of this stream. */
+  /** Reads the next gRPC status, and asserts that it belongs to the given stream. */
   String status(int stream) throws Exception {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     while (true) {
@@ -79,7 +79,10 @@ final class FrameClient implements AutoCloseable {
     }
   }
 
-  /** Returns once the server has read all earlier frames. Discards what it has sent meanwhile. */
+  /**
+   * Returns once the server has read all earlier frames. Discards any frames that the server sent
+   * meanwhile.
+   */
   void ping() throws IOException {
     send(Http2FrameTypes.PING, 0, 0, new byte[8]);
     DataInputStream in = new DataInputStream(socket.getInputStream());

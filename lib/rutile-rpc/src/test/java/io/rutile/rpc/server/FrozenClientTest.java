@@ -27,7 +27,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients, and targets of forwarded calls, that keep their connections but stop using them. */
+/**
+ * Tests clients, and targets of forwarded calls, that keep their connections open but stop using
+ * them.
+ */
 @Timeout(60)
 class FrozenClientTest {
   private static final int MB = 1 << 20;

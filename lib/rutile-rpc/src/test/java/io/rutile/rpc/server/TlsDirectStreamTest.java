@@ -21,7 +21,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The same tests with TLS, and access control on the messages that bypass its interceptor. */
+/**
+ * Runs the inherited tests with TLS, and tests access control for the messages that bypass the
+ * access interceptor.
+ */
 class TlsDirectStreamTest extends DirectStreamTest {
   private static final int MESSAGES = 20;
   private static final BytesValue REQUEST = BytesValue.of(ByteString.copyFromUtf8("request"));

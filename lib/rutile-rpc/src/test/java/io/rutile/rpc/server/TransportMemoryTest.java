@@ -36,7 +36,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Slow, stalled, oversized and too many requests, against 12 MB of buffers and 32 calls. */
+/**
+ * Tests slow, stalled, oversized and too many requests, with limits of 12 MB of buffers and 32
+ * calls.
+ */
 @Timeout(60)
 class TransportMemoryTest {
   private static final int MB = 1 << 20;
@@ -60,7 +63,10 @@ class TransportMemoryTest {
             ServerServiceDefinition.builder("rutile.test.Echo").addMethod(STREAM, handler).build());
   }
 
-  /** Responds to the first request with a megabyte per byte of it, and reads no more. */
+  /**
+   * Responds to the first request with one megabyte per request byte, and reads no further
+   * requests.
+   */
   private ServerCall.Listener<byte[]> serve(ServerCall<byte[], byte[]> call) {
     call.request(1);
     call.sendHeaders(new Metadata());
@@ -254,7 +260,8 @@ class TransportMemoryTest {
       client.send(Http2FrameTypes.SETTINGS, 1, 0, new byte[0]); // acknowledges the window
       int stream = client.announce(0);
       client.repeat(2_000, 0, stream, new byte[500]);
-      client.send(Http2FrameTypes.DATA, 0, stream, new byte[5000]); // merges the rest
+      // This frame makes gRPC merge the earlier ones.
+      client.send(Http2FrameTypes.DATA, 0, stream, new byte[5000]);
       await().untilAsserted(() -> assertThat(buffers.usedBytes()).isEqualTo(1_005_000));
     }
   }
@@ -323,7 +330,7 @@ class TransportMemoryTest {
       unread.grpc.request(1);
       await().until(() -> proxied.usedBytes() == 0);
 
-      unread.grpc.sendMessage(new byte[7 * MB]); // the target reads no more
+      unread.grpc.sendMessage(new byte[7 * MB]); // the target has stopped reading
       await().until(() -> buffers.usedBytes() > MB && proxied.usedBytes() == 7 * MB);
       clock.advanceMillis(1000);
       Call other = new Call(connect(proxy), 6);

@@ -53,7 +53,10 @@ class PeerLinkTest {
     member.shutdownNow();
   }
 
-  /** The last message tells a member that it was removed, and then the link is closed. */
+  /**
+   * The link's last message may tell a member that it was removed, and must be delivered before the
+   * link closes.
+   */
   @Test
   void finishDeliversQueuedMessages() throws InterruptedException {
     assertThat(link.send(message(1))).isTrue();

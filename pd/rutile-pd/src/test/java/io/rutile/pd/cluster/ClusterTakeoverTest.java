@@ -142,7 +142,7 @@ class ClusterTakeoverTest {
     assertThat(stateAfterHousekeeping(3)).isEqualTo(StoreState.Tombstone);
   }
 
-  /** No manual cleanup is needed. Until then, the tombstone stays listed. */
+  /** Tombstone stores need no manual cleanup. They stay listed for a month and are then deleted. */
   @Test
   void aRemovedStoreIsForgottenAfterAMonth() {
     cluster.stores().remove(3, false);

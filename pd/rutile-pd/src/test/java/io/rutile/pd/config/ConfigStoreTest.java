@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Permanent and temporary (TTL) configuration changes at runtime. */
+/** Tests permanent and temporary (TTL) configuration changes at runtime. */
 class ConfigStoreTest {
   private static final String LIMIT = "schedule.region-schedule-limit";
 
@@ -67,7 +67,7 @@ class ConfigStoreTest {
     assertThat(open().inForce()).isEqualTo(PdConfig.DEFAULT);
   }
 
-  /** They may be fully qualified, nested in their section, or unqualified. */
+  /** The keys may be fully qualified, nested in their section, or unqualified. */
   @Test
   void keysWithoutEffectAreAcceptedAsInTheFile() {
     config.change(Map.of("schedule.enable-witness", "true", "replication.max-replicas", 5));

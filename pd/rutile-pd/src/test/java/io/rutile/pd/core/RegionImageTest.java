@@ -195,7 +195,7 @@ class RegionImageTest {
           .setIsWitness(key % 5 == 0);
       regions.add(RegionInfo.inherited(meta.build(), meta.getPeers(0)));
     }
-    // From before a split, and from after a merge.
+    // Add one region from before a split, and one from after a merge.
     regions.add(RegionInfo.inherited(region(1, 5, 9, 1, 1).meta(), null));
     regions.add(RegionInfo.inherited(region(2, 20, 24, 3, 1).meta(), null));
     RegionImage expected = RegionImage.EMPTY;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** The HTTP paths that take a key, with keys of arbitrary bytes. */
+/** Tests the HTTP paths that take a key, using keys of arbitrary bytes. */
 class BinaryKeysTest {
   private static final String V1 = "/pd/api/v1";
   private static final byte[] AWKWARD = "/ +%&;=?#.,\0".getBytes(UTF_8);
@@ -74,7 +74,7 @@ class BinaryKeysTest {
     return key;
   }
 
-  /** As Go's {@code url.QueryEscape}. */
+  /** Escapes the key like Go's {@code url.QueryEscape}. */
   private static String escaped(byte[] key) {
     StringBuilder text = new StringBuilder();
     for (byte b : key) {

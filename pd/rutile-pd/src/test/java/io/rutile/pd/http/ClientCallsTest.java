@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Calls of PD's Go HTTP client whose behavior goes beyond the shape of the response. */
+/** Tests the calls of PD's Go HTTP client for which more than the shape of the response matters. */
 class ClientCallsTest {
   private static final String V1 = "/pd/api/v1";
   private static final String KEYSPACE = "/pd/api/v2/keyspaces/DEFAULT/config";

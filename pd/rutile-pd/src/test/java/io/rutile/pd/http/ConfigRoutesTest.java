@@ -53,7 +53,7 @@ class ConfigRoutesTest {
     assertThat(storedLimit()).isEqualTo(5);
   }
 
-  /** A restore that is killed relies on this to let scheduling resume. */
+  /** When a restore is killed, it relies on label expiry to let scheduling resume. */
   @Test
   void regionLabelsExpire() {
     String rule =

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class RegionSurveyTest {
   private RegionImage regions = RegionImage.EMPTY;
 
-  /** The first peer leads. */
+  /** Adds a region that is led by its first peer. */
   private void add(Region region) {
     regions = regions.put(RegionInfo.ofMeta(region, region.getPeers(0)));
   }

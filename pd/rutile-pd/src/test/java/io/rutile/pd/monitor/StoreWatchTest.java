@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A store with the default heartbeat interval of ten seconds, which is 20 ticks. */
+/** Watches a store with the default heartbeat interval of ten seconds, which is 20 ticks. */
 class StoreWatchTest {
   private static final long ID = 4;
   private static final int HEARTBEAT_TICKS = 20;
@@ -45,7 +45,7 @@ class StoreWatchTest {
     return CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(vitals)));
   }
 
-  /** Returns every condition that the store was in. */
+  /** Runs {@code count} ticks, and returns every condition that the store was in. */
   private Set<StoreCondition> run(int count) {
     Set<StoreCondition> seen = EnumSet.noneOf(StoreCondition.class);
     for (int i = 0; i < count; i++) {

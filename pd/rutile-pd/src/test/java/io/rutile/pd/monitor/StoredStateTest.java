@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The health checks and history that use PD's replicated store. */
+/** Tests the health checks and history that use PD's replicated store. */
 class StoredStateTest {
   private static final long HOUR = 3_600_000;
   private static final long NOW = 1_000 * HOUR;

@@ -62,7 +62,9 @@ class RangeRecoveryTest {
     assertThat(cluster.image().store(3).isRemoved()).isFalse();
   }
 
-  /** Stores report at different times, so a region that changes its leader may show none. */
+  /**
+   * Stores report at different times, so a region may appear leaderless while its leader changes.
+   */
   @Test
   void aDryRunEndsWhileLeadersKeepMoving() {
     peer(one, voters(10, "", "g", 3, 1, 3, 4));
@@ -137,7 +139,9 @@ class RangeRecoveryTest {
     assertThat(released(image, request.setRemnantsAgeMs(3_500))).containsExactly(0);
   }
 
-  /** A recovery that ends after it has stopped a stuck region leaves that region in the map. */
+  /**
+   * If a recovery ends after it has stopped a stuck region, that region stays in PD's region map.
+   */
   @Test
   void theStoppedVotersOfARegionDoNotVouchForEachOther() {
     Region region = voters(10, "", "", 4, 2, 3, 4);
@@ -150,7 +154,7 @@ class RangeRecoveryTest {
     }
   }
 
-  /** The remnant may keep a corrupt file in place, and so the snapshot out. */
+  /** The remnant may keep a corrupt file in place, which would block the snapshot. */
   @Test
   void aVoterThatWaitsForASnapshotMayDeleteItsRemnant() {
     Region region = voters(10, "", "", 4, 2, 3, 4);
@@ -337,7 +341,9 @@ class RangeRecoveryTest {
     return report.getRangesBuilder().addRemnantsBuilder().setRegion(region);
   }
 
-  /** Both stores report; returns the plans that ask for more than another report. */
+  /**
+   * Sends a report from both stores, and returns the plans that ask for more than another report.
+   */
   private Map<Long, RecoveryPlan> round() {
     step++;
     Map<Long, RecoveryPlan> plans = new HashMap<>();

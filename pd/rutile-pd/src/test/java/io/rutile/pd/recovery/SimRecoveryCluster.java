@@ -202,7 +202,10 @@ final class SimRecoveryCluster implements RecoveryCluster {
     peers.values().forEach(peer -> peer.forced = false);
   }
 
-  /** The change is also replicated to the other surviving peers. */
+  /**
+   * Demotes the failed voters on the leader, and replicates the change to the other surviving
+   * peers.
+   */
   private void demote(SimPeer leader, DemoteFailedVoters demote) {
     if (!leader.forced) {
       throw new AssertionError("region " + demote.getRegionId() + " is not led by force");

@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random clusters lose random stores. Afterwards the key space is covered, once, by regions that
- * can elect a leader, and no entry that the best survivor had is lost.
+ * Recovers random clusters that have lost random stores. Afterwards, every key must be in exactly
+ * one region, every region must be able to elect a leader, and no log entry of the most up-to-date
+ * survivor may be lost.
  */
 class UnsafeRecoverySeedsTest {
   private static final int SEEDS = 300;

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each stage of an unsafe recovery, on simulated stores. */
+/** Tests each stage of an unsafe recovery on simulated stores. */
 class UnsafeRecoveryTest {
   private static final long SECONDS = 1_000_000_000L;
 

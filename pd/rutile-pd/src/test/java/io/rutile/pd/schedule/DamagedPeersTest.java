@@ -17,7 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Repairs of corrupt peers, with a second fault or a spare store. Stores 1 to 3 hold three regions.
+ * Tests the repair of corrupt peers, with a second fault or a spare store. Stores 1 to 3 hold three
+ * regions.
  */
 class DamagedPeersTest {
   private PdSim sim;
@@ -256,7 +257,10 @@ class DamagedPeersTest {
     assertKept();
   }
 
-  /** Without the peer, another takes over its rule, and it is the second rule that lacks one. */
+  /**
+   * If the corrupt peer is removed, another peer takes over its rule, so the second rule is the one
+   * left short of a peer.
+   */
   @Test
   void aPeerOfOverlappingRulesIsKeptUntilItWouldBeAddedBack() {
     start(3, true);
@@ -269,7 +273,10 @@ class DamagedPeersTest {
     assertRepaired();
   }
 
-  /** Moving a peer of the first rule to store 4 would free a store that is low on space too. */
+  /**
+   * Moving a peer of the first rule to store 4 would make room for the second rule's peer, but only
+   * on a store that is also low on space.
+   */
   @Test
   void aSwapBetweenRulesIsNoPromiseOfANewPeer() {
     start(3, true);

@@ -6,7 +6,7 @@ import io.rutile.pd.config.PdConfig;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Write hot spots in three zones, of which the first has stores 1 and 4. */
+/** Tests write hot spots in three zones. The first zone has stores 1 and 4. */
 class HotWritesTest {
   private final PdSim sim =
       new PdSim(PdConfig.DEFAULT.with(Map.of("replication", Map.of("location-labels", "zone"))), 1);

@@ -46,8 +46,8 @@ class JointStateTest {
             .setTerm(region().term())
             .build());
     sim.loop.runOnce();
-    sim.regions.put(
-        1L, joint.build()); // Updated only now, so that the store ignores the first command.
+    // Update the store's region only now, so that the store ignores PD's first command.
+    sim.regions.put(1L, joint.build());
     assertThat(region().inJointState()).isTrue();
   }
 

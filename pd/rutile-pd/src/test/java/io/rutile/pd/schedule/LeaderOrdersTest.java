@@ -19,7 +19,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Operators whose source store loses the leader before the transfer, as it does when it dies. */
+/**
+ * Tests operators whose source store loses the leadership before the transfer, as it does when it
+ * dies.
+ */
 class LeaderOrdersTest {
   private final PdSim sim = new PdSim(PdConfig.DEFAULT, 7);
   private final List<RegionHeartbeatResponse> orders = new ArrayList<>();

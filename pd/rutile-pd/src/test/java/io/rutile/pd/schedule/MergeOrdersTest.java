@@ -16,7 +16,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A merge has an operator for each of its regions, and neither continues without the other. */
+/**
+ * A merge has one operator for each of its regions, and neither operator continues without the
+ * other.
+ */
 class MergeOrdersTest {
   private final PdSim sim = new PdSim(PdConfig.DEFAULT, 7);
   private final OperatorController operators =

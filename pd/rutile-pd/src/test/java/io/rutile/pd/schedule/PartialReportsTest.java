@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** PD draws no conclusions from regions that have yet to report, or to report a size. */
+/**
+ * PD does not schedule on the basis of regions that have not reported yet, or have not reported a
+ * size.
+ */
 class PartialReportsTest {
   private static final int REGIONS = 200;
   private static final PdConfig QUICK_MERGES =

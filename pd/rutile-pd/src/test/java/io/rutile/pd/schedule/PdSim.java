@@ -103,7 +103,10 @@ final class PdSim {
   /** Maps each corrupt peer to its region. */
   final Map<Long, Long> damaged = new TreeMap<>();
 
-  /** By store, the regions whose corrupt replicas it holds because it missed their removal. */
+  /**
+   * For each store, the regions whose corrupt replicas it still holds because it missed their
+   * removal.
+   */
   final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
 
   /** Overrides the region count that a store reports. */
@@ -126,7 +129,7 @@ final class PdSim {
   /** The stores' {@code max-peer-down-duration}. */
   Duration peerDownAfter = Duration.ofSeconds(1);
 
-  /** A real PD has 100, so its patrol and schedulers are faster. */
+  /** A real PD ticks 100 times a second, so its patrol and schedulers are faster. */
   int ticksPerSecond = 5;
 
   /** Whether a region reports a command's result at the next tick, rather than the next second. */
@@ -228,7 +231,10 @@ final class PdSim {
     }
   }
 
-  /** A new PD leader inherits the regions, and the stores find it over the next half minute. */
+  /**
+   * Fails over to a new PD leader, which inherits the regions. The stores reconnect over the next
+   * half minute.
+   */
   void failOver() {
     ClusterImage last = image();
     List<SchedulerRun> runs = scheduling.runs();
@@ -286,7 +292,7 @@ final class PdSim {
     update(id, store -> store.withMeta(store.meta().toBuilder().setState(state).build()));
   }
 
-  /** How many peers a store may gain in a minute. */
+  /** Limits how many peers a store may gain per minute. */
   void limitNewPeers(long id, double perMinute) {
     update(
         id,
@@ -335,7 +341,10 @@ final class PdSim {
         1L, (id, region) -> region.toBuilder().setStartKey(ByteString.EMPTY).build());
   }
 
-  /** Stores and regions report periodically, and a region also when it changes. */
+  /**
+   * Runs the cluster. Stores and regions report periodically, and a region also reports when it
+   * changes.
+   */
   void runSeconds(int seconds) {
     for (int second = 0; second < seconds; second++) {
       noticeDeaths();
@@ -408,7 +417,10 @@ final class PdSim {
     return store(id).isAlive() && second() >= store(id).connectsAtSecond;
   }
 
-  /** Splits a region that has grown, and records that in PD as its ID allocation would. */
+  /**
+   * Splits a region that has grown, and notifies the merge checker, as PD does when it allocates
+   * the split's IDs.
+   */
   void splitInHalf(Region region) {
     int length = Math.max(region.getStartKey().size(), region.getEndKey().size()) + 1;
     BigInteger start = new BigInteger(1, Arrays.copyOf(region.getStartKey().toByteArray(), length));

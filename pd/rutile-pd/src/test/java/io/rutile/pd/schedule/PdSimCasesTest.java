@@ -132,7 +132,10 @@ class PdSimCasesTest {
     result(sim, "scale-out", sim.regionSpread());
   }
 
-  /** Every region is above the thresholds for hot regions, and none is hotter than another. */
+  /**
+   * Returns a cluster in which every region is above the hot region thresholds, and all are equally
+   * hot.
+   */
   private static PdSim underEvenLoad(int stores, int regions) {
     PdSim sim = sim(stores, Map.of(), Map.of());
     SplittableRandom noise = new SplittableRandom(SEED);
@@ -366,7 +369,10 @@ class PdSimCasesTest {
     result(sim, "rule-change", sim.regionSpread());
   }
 
-  /** In the range: leader in zone b, two followers elsewhere, a learner in zone d. */
+  /**
+   * Whether the regions in the range have their leader in zone b, two followers, and a learner in
+   * zone d, and all other regions have just three voters.
+   */
   private static boolean isPlacedByRules(PdSim sim) {
     for (Region region : sim.regions.values()) {
       boolean inside =
@@ -427,7 +433,7 @@ class PdSimCasesTest {
     result(sim, "hot-read", sim.readSpread());
   }
 
-  /** Every region is about as hot as the threshold, so the set of hot ones keeps changing. */
+  /** Every region's load is near the hot threshold, so the set of hot regions keeps changing. */
   @Test
   void noiseInAnEvenLoadMovesNoReplica() {
     PdSim sim = sim(4, Map.of(), Map.of());

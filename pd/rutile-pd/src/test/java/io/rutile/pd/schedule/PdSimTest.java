@@ -24,7 +24,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The checkers and basic schedulers on small clusters. */
+/** Tests the checkers and basic schedulers on small clusters. */
 class PdSimTest {
   private static final long SEED = FirstSeed.get();
 

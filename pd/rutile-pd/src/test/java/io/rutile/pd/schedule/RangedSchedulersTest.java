@@ -27,7 +27,7 @@ class RangedSchedulersTest {
 
   private final PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
 
-  /** Adds the stores, and 30 regions on the first three, led by the first. */
+  /** Adds the stores, and 30 regions on stores 1 to 3 with their leaders on store 1. */
   private void start(int stores) {
     SchedulerFactory.DEFAULTS.forEach(sim.scheduling::uninstall);
     for (long id = 1; id <= stores; id++) {

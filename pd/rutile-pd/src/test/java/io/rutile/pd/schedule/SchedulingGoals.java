@@ -19,13 +19,16 @@ import java.util.stream.Stream;
 
 /** Measures a {@link ClusterLifecycleSim}, and collects the goals that it misses. */
 final class SchedulingGoals {
-  /** Each goal has the highest value that passes. */
+  /** Each goal's limit is the highest value that passes. */
   enum Goal {
-    /** These three are multiples of what the receivers' snapshot bandwidth allows. */
+    /**
+     * These three times are multiples of the minimum time that the receivers' snapshot bandwidth
+     * allows.
+     */
     REPAIR_TIME(1.5),
     REMOVAL_TIME(1.5),
     FILL_TIME(1.5),
-    /** A multiple of what the event needs. */
+    /** The bytes moved, as a multiple of the minimum that the event requires. */
     BYTES_MOVED(1.2),
     /** These two count the commands sent during ten minutes in which nothing changes. */
     IDLE_COMMANDS(0),
@@ -34,17 +37,20 @@ final class SchedulingGoals {
     LEADERS(1.1),
     READ_LOAD(1.25),
     WRITE_LOAD(1.25),
-    /** The same within each zone. */
+    /** Like {@link #WRITE_LOAD}, but within each zone. */
     ZONE_WRITE_LOAD(1.25),
-    /** Regions of a settled cluster whose size PD has wrong. */
+    /** The number of regions in a settled cluster for which PD has the wrong size. */
     WRONG_SIZES(0),
-    /** Empty regions of a settled cluster, except between hot ones, which PD does not merge. */
+    /**
+     * The number of empty regions in a settled cluster, not counting those between hot regions,
+     * which PD does not merge.
+     */
     EMPTY_REGIONS(0),
-    /** Steadily written regions of which PD sees less than half the load. */
+    /** The number of steadily written regions for which PD sees less than half of the load. */
     UNSEEN_LOAD(0),
-    /** From blocked work to a finding that names the obstacle. */
+    /** The time from when work is blocked until PD reports the stall and its reason. */
     MINUTES_TO_STALL_REPORT(5),
-    /** Other work that PD reports as stalled. */
+    /** The number of other tasks that PD reports as stalled. */
     STALLS(0);
 
     private final double limit;
@@ -54,19 +60,22 @@ final class SchedulingGoals {
     }
   }
 
-  /** The window of five heartbeats, and one more. */
+  /** PD's window of five heartbeats, plus one more heartbeat. */
   private static final int STEADY_MINUTES = 6;
 
   /**
-   * Every zone takes every write, so in a smaller cluster one that lacks a store or two must exceed
-   * the mean.
+   * The smallest cluster in which write load is compared across zones. Every zone takes every
+   * write, so in a smaller cluster, the stores of a zone that is one or two stores short must
+   * exceed the mean.
    */
   private static final int EVEN_ZONES_STORES = 45;
 
   final LifeChart chart = new LifeChart();
   final List<String> misses = new ArrayList<>();
 
-  /** Holds until the next stall has come and gone. */
+  /**
+   * Whether a stall is expected. Stays set until the next stall has been reported and has cleared.
+   */
   boolean expectsStall;
 
   private final PdSim sim;

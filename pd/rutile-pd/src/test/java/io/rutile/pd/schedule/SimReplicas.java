@@ -25,8 +25,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The regions' side of a {@link PdSim}: sizes, traffic, elections and snapshots. Each leader builds
- * its heartbeats with a real {@link RegionReporter}.
+ * Simulates the regions of a {@link PdSim}: their sizes, traffic, elections and snapshots. Each
+ * leader builds its heartbeats with a real {@link RegionReporter}.
  */
 final class SimReplicas {
   private static final int NOISE_SECONDS = 10;
@@ -41,10 +41,10 @@ final class SimReplicas {
     private final RegionHandle handle;
     private final RegionReporter reporter;
 
-    /** Its next report still has the size from before, or none. */
+    /** Whether the leader's next report still has the previous size, or no size. */
     private boolean unmeasured;
 
-    /** Its counters include the requests up to this time. */
+    /** The time up to which the leader's counters include requests. */
     private long servedSecond;
 
     private Leader(long store, long term, RegionHandle handle, RegionReporter reporter) {
@@ -138,7 +138,8 @@ final class SimReplicas {
   }
 
   /**
-   * Transfers one second of snapshots. Those of one sender or receiver use its bandwidth in order.
+   * Transfers one second's worth of snapshot data. Snapshots that share a sender or receiver
+   * consume its bandwidth in order.
    */
   void copy() {
     copies.values().removeIf(copy -> !isMember(copy));
@@ -242,7 +243,10 @@ final class SimReplicas {
     }
   }
 
-  /** The periodic heartbeats. One that would repeat the last may be left out, to save time. */
+  /**
+   * Queues the periodic heartbeats. To save time, a heartbeat that would repeat the previous one
+   * may be skipped.
+   */
   void heartbeat() {
     if (!sim.skipsIdleReports) {
       changed.addAll(sim.regions.keySet());
@@ -267,7 +271,7 @@ final class SimReplicas {
     }
   }
 
-  /** The store has a new stream to PD. */
+  /** Reports all regions that the store leads, as it does when it opens a new stream to PD. */
   void reportAllOf(long store) {
     sim.leaders.forEach((id, leader) -> {
       if (leader == store) {

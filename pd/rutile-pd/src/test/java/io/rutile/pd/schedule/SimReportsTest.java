@@ -35,8 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs real stores and those of {@link PdSim} through the same commands and faults, and compares
- * every field of their heartbeats. Quantities only have to agree on being zero, one or more.
+ * Runs real stores and {@link PdSim}'s simulated stores through the same commands and faults, and
+ * compares every field of their heartbeats. Quantities only have to agree on whether they are zero,
+ * one or more.
  */
 @Tag("night")
 class SimReportsTest {
@@ -221,7 +222,7 @@ class SimReportsTest {
             .getAllFields()
             .forEach((field, one) ->
                 fields.put(field.getName(), EXACT.contains(field.getName()) ? one : outline(one)));
-        // The real stores' disks are stand-ins, whose usage ignores the data.
+        // The real stores run on simulated disks, whose reported usage ignores the data.
         fields.remove("used_size");
         yield fields;
       }

@@ -26,19 +26,19 @@ final class SimStore implements DiskSpace {
   final long id;
   RaftstoreConfig config = DEFAULTS;
 
-  /** Whether its heartbeat includes constraints, which TiKV's does not. */
+  /** Whether the store's heartbeat includes constraints. TiKV's heartbeat does not. */
   boolean reportsConstraints = true;
 
-  /** Its disk capacity, relative to the cluster's default. */
+  /** The store's disk capacity, relative to the cluster's default. */
   double diskScale = 1;
 
   int regionCount;
   long regionBytes;
 
-  /** When it died, or -1. */
+  /** The second at which the store died, or -1 if it is alive. */
   long deadSinceSecond = -1;
 
-  /** It has no heartbeat stream to PD before this. */
+  /** The second at which the store opens its heartbeat stream to PD. */
   long connectsAtSecond;
 
   StoreStats lastStats;

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * PD schedules by the constraints that stores report, falls back when they refuse, and reports
- * stalls.
+ * PD schedules according to the constraints that stores report, falls back when a store refuses a
+ * command, and reports stalls.
  */
 class StoreConstraintsTest {
   private static final long MIB = 1 << 20;
@@ -122,7 +122,10 @@ class StoreConstraintsTest {
         });
   }
 
-  /** Ten receivers that report no bandwidth take 15 replicas a minute each. */
+  /**
+   * Counts the replicas that leave an offline store in a minute. The ten receivers report no
+   * bandwidth, so each takes 15 replicas a minute.
+   */
   private int replicasRemovedInAMinute(boolean down, Double limit) {
     start(13);
     LongStream.rangeClosed(1, 13).forEach(id -> sim.store(id).reportsConstraints = false);
@@ -163,7 +166,8 @@ class StoreConstraintsTest {
   }
 
   /**
-   * The first report of a TiKV or Rutile 0.4 leader covers all the time since its start, or 1970.
+   * The first report of a TiKV or Rutile 0.4 leader covers all the time since its start, or since
+   * 1970.
    */
   @ParameterizedTest
   @ValueSource(ints = {500, 1_700_000_000})

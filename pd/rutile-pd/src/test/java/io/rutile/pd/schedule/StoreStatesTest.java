@@ -56,7 +56,7 @@ class StoreStatesTest {
     assertThat(sim.regions.size()).isLessThan(24);
   }
 
-  /** Not even when an administrator merges regions. */
+  /** This holds even for a merge that an administrator requests. */
   @Test
   void noOperatorAddsAPeerToAnOfflineStore() {
     sim.scheduling.pause(CheckerKind.RULE, 3600);
@@ -138,7 +138,10 @@ class StoreStatesTest {
     assertNoLeaderMovesToStore3(fault -> fault.stopping.add(3L));
   }
 
-  /** Store 2 is removed, and store 3, which has no leaders, would be the first to get them. */
+  /**
+   * Takes store 2 offline. Store 3 has no leaders, so without the fault it would be the first to
+   * get them.
+   */
   private static void assertNoLeaderMovesToStore3(Consumer<PdSim> fault) {
     PdSim sim = mergingSim(200);
     sim.store(3).reportsConstraints = false; // like TiKV

@@ -54,8 +54,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A new PD takes over another's cluster. The old PD is also Rutile's, whose key layout mostly
- * matches TiKV's. Where they differ, the test writes the keys as TiKV's PD would.
+ * Tests a new PD taking over the cluster of an old PD. The old PD here is also Rutile's, whose key
+ * layout mostly matches that of TiKV's PD. Where the layouts differ, the test writes the keys as
+ * TiKV's PD would.
  */
 class TakeOverTest {
   @TempDir Path directory;
@@ -243,7 +244,7 @@ class TakeOverTest {
     put(root + "gc/safe_point", Long.toHexString(1));
     lead();
     PdImport.takeOver(config, urls);
-    PdImport.takeOver(config, urls); // again, as after a restart, which changes nothing
+    PdImport.takeOver(config, urls); // Repeating the takeover, as after a restart, has no effect.
 
     try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, urls)) {
       assertThat(pd.reinstate()).isTrue();

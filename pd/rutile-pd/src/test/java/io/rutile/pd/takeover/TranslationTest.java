@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The old PD's keys, as the new PD reads them after translation. */
+/** Tests how the new PD reads the old PD's keys after translation. */
 class TranslationTest {
   private static final long CLUSTER = 7;
 

@@ -71,7 +71,8 @@ class LoadToolTest {
       Routes routes = new SingleServer("127.0.0.1:" + echo.getPort());
       Measurement result = new Measurement("echo");
       new LoadRun(result, config, routes, null, channels).run(1, 1, QUIET);
-      // A machine that is busy during the warm-up catches up afterwards, but no further.
+      // If the machine is busy during the warm-up, the run may catch up on those operations
+      // afterwards, but no more.
       assertThat(result.operations()).isBetween(1L, 410 + 410L);
     } finally {
       echo.shutdownNow();

@@ -79,7 +79,7 @@ class StoreFailureTest {
           return silent();
         });
 
-    // A run of no duration finishes the first frame of each lane.
+    // A run of zero duration still finishes the first frame of each lane.
     result.start();
     new LoadRun(result, config, new SingleServer(address), null, channels)
         .run(0, 0, LoadToolTest.QUIET);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup, its restore and a PITR with the commands, on the emulators of GCS and Azure. */
+/** Runs the backup, restore and PITR commands against the GCS and Azure emulators. */
 @Tag("night")
 class CloudBackupTest {
   private static final Map<String, String> QUICK_LOG =

@@ -100,7 +100,10 @@ class KeyspaceRestoreTest {
         .toList();
   }
 
-  /** Like TiKV's PD and releases up to 0.5.0, this one has no path to reserve an ID. */
+  /**
+   * Restores through a PD API that cannot reserve a keyspace ID, like that of TiKV's PD and of
+   * releases up to 0.5.0. Returns the warnings.
+   */
   private static List<String> restoreWithoutReserving(OneNode cluster, Path backup) {
     RestoreSpec spec =
         new RestoreSpec(
@@ -149,7 +152,8 @@ class KeyspaceRestoreTest {
             .until(() -> LogArchive.open(storage).checkpoint() >= last);
       }
     }
-    Files.delete(billing.resolve("rutile/keyspaces")); // as releases up to 0.5.0 wrote it
+    // Releases up to 0.5.0 did not write this file.
+    Files.delete(billing.resolve("rutile/keyspaces"));
     Files.delete(old.resolve("rutile/keyspaces"));
 
     try (OneNode target = OneNode.start(directory.resolve("target"), V2)) {

@@ -248,7 +248,7 @@ class RestoreChecksTest {
     backup("uncut-next", "uncut", "--since", beside);
     backup("cut-later-next", "cut", "--since", backup("cut-later", "cut"));
 
-    // Older stores record nothing, and PD may lose its data.
+    // Delete the gap history: older stores do not record gaps, and PD may lose its data.
     new PdTaskBoard(source.pdClient())
         .commit(List.of(), List.of(new TaskBoard.DeletePrefix(GapRecord.HISTORY)));
     assertFails(
@@ -343,7 +343,7 @@ class RestoreChecksTest {
     assertEndsOnlyWatchesOnItsKeys(source, beforeLog, "clip1", "clj");
   }
 
-  /** Right after a split, PD may still name the region that had the keys before. */
+  /** Right after a split, PD may still return the region that had the keys before. */
   @Test
   void aLogRestoreWithAStaleRouteLeavesNoGap() {
     byte[] key = KeyCodec.encode(Bytes.of("route1").toByteArray());
@@ -427,7 +427,7 @@ class RestoreChecksTest {
     assertFails(run(target, "restore", "any", "--log", "any", "--to", "yesterday"), "invalid time");
   }
 
-  /** The source's safe point cannot be taken back, so this runs last. */
+  /** A GC safe point cannot move backwards, so this test runs last. */
   @Test
   @Order(Integer.MAX_VALUE)
   void gcMustNotHavePassedWhatIsNeeded() {

@@ -211,7 +211,7 @@ public final class OneNode implements AutoCloseable {
     Stream.of(keys).forEach(key -> split(key, true));
   }
 
-  /** Splits at the key as it is for {@code raw}, and otherwise at its encoded form. */
+  /** Splits at the key itself if {@code raw} is set, and otherwise at its encoded form. */
   public void split(String key, boolean raw) {
     byte[] bound = raw ? key.getBytes(UTF_8) : KeyCodec.encode(key.getBytes(UTF_8));
     SplitRegionRequest.Builder request =

@@ -119,7 +119,7 @@ final class ModelCluster implements Feeds {
     txns.add(txn);
   }
 
-  /** Breaks the promise of the resolved ts. */
+  /** Publishes a commit at the given timestamp, which may violate the resolved ts guarantee. */
   void commitInThePast(long commitTs) {
     publish(committed(new Version(commitTs, ByteString.copyFrom(bound(0)), null)));
   }

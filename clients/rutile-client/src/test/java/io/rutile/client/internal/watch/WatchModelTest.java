@@ -15,7 +15,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Watches against {@link ModelCluster}: whatever happens, they deliver its history exactly. */
+/**
+ * Tests that watches deliver exactly the history of a {@link ModelCluster}, under any of its
+ * faults.
+ */
 class WatchModelTest {
   private static final int SEEDS = 100;
   private static final int STEPS = 2_000;
@@ -233,7 +236,7 @@ class WatchModelTest {
     }
 
     /**
-     * Asserts that it has received a prefix of the history, including everything up to its
+     * Asserts that the reader has received a prefix of the history, including everything up to its
      * checkpoint.
      */
     void verify() {

@@ -35,7 +35,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 import org.rocksdb.SstFileWriter;
 
-/** The guards that keep the block reader away from data that it would misread. */
+/** Tests the guards that keep the block reader away from data that it would misread. */
 class BlockReaderTest {
   private static final int KEYS = 1000;
   private static final int DECLINED = -1;

@@ -381,7 +381,8 @@ class MergingIteratorTest {
   }
 
   /**
-   * A cursor that tries to start as a block scan returns the same entries, whether or not it can.
+   * Checks that a cursor that tries to start as a block scan returns the iterator's entries,
+   * whether or not the block scan is possible.
    */
   private void compareShortScan(
       String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {

@@ -11,7 +11,10 @@ import io.rutile.pd.core.StoreSettings;
 import io.rutile.proto.metapb.Store;
 import org.junit.jupiter.api.Test;
 
-/** The moves per minute that the default limit of 15 allows a store that reports no bandwidth. */
+/**
+ * Tests how many moves per minute the default limit of 15 allows for a store that reports no
+ * bandwidth.
+ */
 class StoreLimitsTest {
   private static final long TICK_NANOS = 10_000_000L;
   private static final long MINUTE_NANOS = 60_000_000_000L;

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Fitting peers to placement rules, and which rules apply to which keys. */
+/** Tests how peers are fitted to placement rules, and which rules apply to which keys. */
 class RegionFitterTest {
   private final Map<Long, StoreInfo> stores = new TreeMap<>();
 
@@ -56,7 +56,8 @@ class RegionFitterTest {
   }
 
   /**
-   * Each peer is a store ID, followed by "l" for a learner. Its own ID is ten times the store's.
+   * Each peer is given as a store ID, followed by "l" for a learner. The peer ID is ten times the
+   * store ID.
    */
   private RegionFit fit(List<PlacementRule> rules, long leader, String... peers) {
     List<Peer> all = new ArrayList<>();

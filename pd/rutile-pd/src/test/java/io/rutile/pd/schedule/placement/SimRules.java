@@ -10,7 +10,10 @@ import java.util.Map;
 public final class SimRules {
   private SimRules() {}
 
-  /** Between two keys: the leader in one zone, two more voters anywhere, a learner in another. */
+  /**
+   * Returns rules that, between two keys, place the leader in one zone, two followers anywhere, and
+   * a learner in another zone.
+   */
   public static RuleSet leaderInZoneWithLearner(
       String leaderZone, String learnerZone, String from, String to) {
     return RuleSet.of(
