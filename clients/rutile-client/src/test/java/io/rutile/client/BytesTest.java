@@ -25,7 +25,7 @@ class BytesTest {
   }
 
   @Test
-  void sharesNoArrayWithItsUser() {
+  void copiesArraysOnInputAndOutput() {
     byte[] array = {1};
     Bytes bytes = Bytes.of(array);
     array[0] = 2;

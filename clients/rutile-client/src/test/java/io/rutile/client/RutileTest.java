@@ -154,7 +154,7 @@ class RutileTest {
   }
 
   @Test
-  void aStaleCommandLeavesTheOutcomeOfAWriteOpen() {
+  void staleCommandMakesAtomicWriteUndeterminedButRetriesRead() {
     Error.Builder stale = Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance());
     once(
         completedFuture(
@@ -170,7 +170,7 @@ class RutileTest {
   }
 
   @Test
-  void aReadThatTheSafePointOvertakesFailsHoweverRecentTheLastCheck() {
+  void readFailsIfSafePointPassesItWhileInFlight() {
     Snapshot snapshot = db.snapshot(db.timestamp());
     List<Runnable> reads =
         List.of(
@@ -192,7 +192,7 @@ class RutileTest {
   }
 
   @Test
-  void aTransactionThatTheSafePointHasPassedCannotCommit() {
+  void transactionBelowSafePointCannotCommit() {
     Transaction txn = db.begin();
     txn.put(KEY, KEY);
     cluster.safePoint = txn.startTimestamp() + 1;
@@ -207,7 +207,7 @@ class RutileTest {
   }
 
   @Test
-  void anExecutorThatRejectsDoesNotHideACommit() {
+  void commitCompletesEvenIfExecutorRejectsTasks() {
     ExecutorService stopped = Executors.newSingleThreadExecutor();
     stopped.shutdown();
     ClientOptions options = ClientOptions.DEFAULT.withConnectTimeout(TIMEOUT).withTimeout(TIMEOUT);
@@ -245,7 +245,7 @@ class RutileTest {
   }
 
   @Test
-  void anUndeterminedCommitIsNeitherRunAgainNorRolledBack() {
+  void undeterminedCommitIsNeitherRetriedNorRolledBack() {
     cluster.script =
         request -> {
           cluster.script = next -> breakStream(Status.PERMISSION_DENIED);
@@ -260,7 +260,7 @@ class RutileTest {
   }
 
   @Test
-  void aLostLockIsNoConflictWhileAnEarlierPrewriteMayStillAmendIt() {
+  void lockNotFoundAfterLostPrewriteResponseIsUndetermined() {
     KeyError taken =
         KeyError.newBuilder()
             .setAbort("PessimisticLockNotFound { reason: LockTsMismatch }")
@@ -295,7 +295,7 @@ class RutileTest {
   }
 
   @Test
-  void aSilentLeaderIsWaitedForUntilPdNamesAnother() {
+  void waitsForUnresponsiveLeaderUntilPdReportsANewOne() {
     once(new CompletableFuture<>());
     CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);
     await().atMost(TIMEOUT).until(() -> cluster.regionLookups.get() > 2);
@@ -345,7 +345,7 @@ class RutileTest {
   }
 
   @Test
-  void aDenialThatEndsAStreamSaysNothingAboutTheWritesOnIt() {
+  void streamLevelDenialLeavesInFlightWritesUndetermined() {
     cluster.script = request -> breakStream(Status.PERMISSION_DENIED);
 
     assertThatThrownBy(() -> db.raw().put(KEY, KEY))
@@ -368,7 +368,7 @@ class RutileTest {
   }
 
   @Test
-  void anOutcomeThatTimesOutIsStillUndetermined() {
+  void outcomeLookupTimeoutIsUndetermined() {
     String token = tokenOfACommitInDoubt();
     cluster.script = request -> new CompletableFuture<>();
     ClientOptions shortTimeout =
@@ -382,7 +382,7 @@ class RutileTest {
   }
 
   @Test
-  void aRollbackProvesNothingIfTheSafePointPassesMeanwhile() {
+  void outcomeLookupFailsIfSafePointPassesTheTransaction() {
     String token = tokenOfACommitInDoubt();
     Response.Builder rolledBack = Response.newBuilder();
     rolledBack.getCheckTxnStatusBuilder().setAction(Action.LockNotExistRollback);
@@ -398,7 +398,7 @@ class RutileTest {
   }
 
   @Test
-  void aConflictProvesNothingIfGcMayHaveRemovedTheCommitRecord() {
+  void conflictOnRetryIsUndeterminedIfGcMayHaveRemovedCommitRecord() {
     CompletableFuture<Response.Builder> retry = new CompletableFuture<>();
     cluster.script =
         request -> {
@@ -423,7 +423,7 @@ class RutileTest {
   }
 
   @Test
-  void aTokenKeepsItsFormatAndBelongsToItsCluster() {
+  void outcomeTokenFormatIsStableAndBoundToCluster() {
     cluster.script =
         request -> {
           Response.Builder committed = Response.newBuilder();
@@ -442,7 +442,7 @@ class RutileTest {
   }
 
   @Test
-  void aStoreWithTtlsNamesTheSettingThatRulesOutTransactions() {
+  void transactionErrorOnTtlStoreMentionsEnableTtl() {
     Response.Builder refusal = Response.newBuilder();
     refusal
         .getGetBuilder()
@@ -507,7 +507,7 @@ class RutileTest {
 
   /** Like a gateway, the scripted cluster has PD and the stores at the address that was dialed. */
   @Test
-  void aGatewayThatIsDownIsNotRecommendedAsTheRemedy() {
+  void errorDoesNotSuggestUsingAGatewayWhenGatewayIsDown() {
     db.raw().get(KEY);
     cluster.close();
     Duration brief = Duration.ofMillis(200);
@@ -527,7 +527,7 @@ class RutileTest {
   }
 
   @Test
-  void aStoreWithoutPdIsUnavailableRatherThanRejecting() {
+  void storeCutOffFromPdIsReportedAsUnavailable() {
     String error = "no leader among PD members [http://pd:2379]: [http://pd:2379: UNAVAILABLE]";
     RawPutResponse.Builder refusal = RawPutResponse.newBuilder().setError(error);
     once(completedFuture(Response.newBuilder().setRawPut(refusal)));
@@ -600,7 +600,7 @@ class RutileTest {
   }
 
   @Test
-  void aPdThatIsGoneIsNamedWithTheCause() {
+  void connectErrorIncludesPdAddressAndCause() {
     String address = cluster.address();
     cluster.close();
     ClientOptions shortTimeout = ClientOptions.DEFAULT.withConnectTimeout(Duration.ofMillis(100));

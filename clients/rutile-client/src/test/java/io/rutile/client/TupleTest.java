@@ -76,7 +76,7 @@ class TupleTest {
   }
 
   @Test
-  void bytesAndOrderAreThoseOfFoundationDb() {
+  void encodingAndOrderMatchFoundationDb() {
     for (int i = 0; i < 10_000; i++) {
       List<Object> one = elements(0);
       List<Object> other = new ArrayList<>(one.subList(0, random.nextInt(one.size() + 1)));
@@ -97,7 +97,7 @@ class TupleTest {
   }
 
   @Test
-  void aSubspaceHasTheKeysAndRangesOfFoundationDb() {
+  void subspaceKeysAndRangesMatchFoundationDb() {
     var reference =
         new com.apple.foundationdb.subspace.Subspace(
             com.apple.foundationdb.tuple.Tuple.from("order"));
@@ -131,7 +131,7 @@ class TupleTest {
   }
 
   @Test
-  void whatCannotBeEncodedIsRefused() {
+  void rejectsUnencodableElements() {
     for (Object element : List.of(Instant.EPOCH, "\ud800", BigInteger.ONE.shiftLeft(2040))) {
       assertThatIllegalArgumentException().isThrownBy(() -> Tuple.of(element));
     }

@@ -50,7 +50,7 @@ class LoadHistoryTest {
   }
 
   @Test
-  void aDayIsKeptAndAShortPeakSurvivesInIt() {
+  void keepsOneDayOfHistoryIncludingShortPeaks() {
     long end = START + 26 * 3_600_000L;
     for (long now = START; now <= end; now += 5_000) {
       history.record(now, Map.of(), Map.of("unavailable", now == end - 7_215_000 ? 3L : 0L));

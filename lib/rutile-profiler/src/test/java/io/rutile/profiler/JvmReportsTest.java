@@ -48,7 +48,7 @@ class JvmReportsTest {
   }
 
   @Test
-  void aClosedTakerEndsItsProfile() throws Exception {
+  void closingProfileTakerStopsRunningProfile() throws Exception {
     ProfileTaker taker = new ProfileTaker();
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     Thread.ofVirtual()

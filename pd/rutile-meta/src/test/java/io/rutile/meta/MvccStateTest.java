@@ -86,7 +86,7 @@ class MvccStateTest {
   }
 
   @Test
-  void aRefusedTransactionChangesNothing() {
+  void rejectedTransactionHasNoEffect() {
     put("a", "1");
     TxnRequest.Builder txn =
         TxnRequest.newBuilder()

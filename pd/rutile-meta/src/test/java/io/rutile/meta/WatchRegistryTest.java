@@ -65,7 +65,7 @@ class WatchRegistryTest {
   }
 
   @Test
-  void compactionEndsOnlyAWatchWhoseEventsWereOmitted() {
+  void compactionCancelsOnlyWatchesThatMissedEvents() {
     Recorder small = watch(0, new Recorder());
     Recorder large = new Recorder();
     watches.add(WatchSpec.prefix(MetaKv.key("large"), 0), large);
@@ -80,7 +80,7 @@ class WatchRegistryTest {
   }
 
   @Test
-  void compactionUpToThePassedRevisionEndsNoWatchEvenIfTheBacklogIsDropped() {
+  void compactionUpToPassedRevisionKeepsWatchesAfterBacklogOverflow() {
     Recorder recorder = watch(0, new Recorder());
     put(SMALL);
     deliver();
@@ -96,7 +96,7 @@ class WatchRegistryTest {
   }
 
   @Test
-  void aSlowDeliveryDelaysProgressButNoWrite() throws Exception {
+  void slowDeliveryDelaysProgressButDoesNotBlockWrites() throws Exception {
     watches = new WatchRegistry(state);
     CompletableFuture<Void> released = new CompletableFuture<>();
     Recorder slow =

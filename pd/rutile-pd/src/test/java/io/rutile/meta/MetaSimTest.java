@@ -55,17 +55,17 @@ class MetaSimTest {
 
   /** Checks that the simulation detects the bug that leases prevent. */
   @Test
-  void withoutLeasesTimestampsGoBack() {
+  void detectsTimestampRegressionWithoutLeases() {
     assertFinds(MetaSim.Bug.NO_LEASES, 1).hasMessageContaining("timestamp of member");
   }
 
   @Test
-  void aMemberThatAnswersOnlyKnownMembersStaysBehind() {
+  void detectsStuckMemberWhenUnknownSendersAreIgnored() {
     assertFinds(MetaSim.Bug.ONLY_KNOWN_MEMBERS, 11).hasMessageContaining("does not recover");
   }
 
   @Test
-  void anEmptyFounderThatVotesBreaksRaft() {
+  void detectsViolationWhenWipedFounderVotes() {
     assertFinds(MetaSim.Bug.EMPTY_FOUNDERS_VOTE, 11);
   }
 

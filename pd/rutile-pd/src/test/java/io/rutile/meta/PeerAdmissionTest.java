@@ -113,7 +113,7 @@ class PeerAdmissionTest {
   }
 
   @Test
-  void aKnownSenderIsBelievedOnlyIfItHasAppliedMore() {
+  void knownSendersUrlIsUsedOnlyIfItsAppliedIndexIsHigher() {
     assertThat(admit(view(2, "http://moved:2").setAppliedIndex(9)).isOk()).isTrue();
     assertThat(links.to(2).address()).isEqualTo("moved:2");
     assertThat(admit(view(2, "http://older:2").setAppliedIndex(1)).isOk()).isTrue();
@@ -132,7 +132,7 @@ class PeerAdmissionTest {
   }
 
   @Test
-  void aMemberOfTheGroupThatWasLeftByForceIsRefused() {
+  void memberOfOldGroupIsRefusedAfterForceNewCluster() {
     remove(2);
     remove(3);
     assertThat(admit(view(4, "http://new:4").addAllMemberIds(List.of(1L, 2L, 4L))).getDescription())
@@ -193,7 +193,7 @@ class PeerAdmissionTest {
   }
 
   @Test
-  void aReadIsNotReleasedByTheReplyToAnEarlierProcess() {
+  void readIndexResponseFromBeforeRestartIsIgnored() {
     var _ = read();
     Message.Builder earlier = replyToLastRead();
     boot();

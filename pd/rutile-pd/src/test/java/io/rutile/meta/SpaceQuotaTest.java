@@ -94,7 +94,7 @@ class SpaceQuotaTest {
   }
 
   @Test
-  void historyIsKeptWhileItFitsAndThenLosesItsOlderHalf() {
+  void olderHalfOfHistoryIsCompactedAtTheHeapLimit() {
     while (store.footprint().totalBytes() <= HEAP_LIMIT) {
       write(put("/app/status", 1_000));
       assertThat(store.compactRevision()).isZero();

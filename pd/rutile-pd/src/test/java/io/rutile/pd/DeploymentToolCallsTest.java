@@ -110,7 +110,7 @@ class DeploymentToolCallsTest {
   private PdServer follower;
 
   @Test
-  void fromTheFirstMemberToALostMajority() {
+  void toolCallsBehaveAsExpectedFromStartupToQuorumLoss() {
     group = PdGroup.start(directory, 3);
     follower = group.follower();
     beforeTheFirstStore();

@@ -39,7 +39,7 @@ class EmptyVolumeTest {
   @TempDir Path directory;
 
   @Test
-  void theFirstMemberOfAGrownClusterStopsAndStaysStopped() throws IOException {
+  void wipedFounderOfGrownClusterStopsAndRefusesToRestart() throws IOException {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       var cluster = ClusterGrpc.newBlockingStub(group.channel(group.join("second")));
       group.awaitComplete();
@@ -83,7 +83,7 @@ class EmptyVolumeTest {
   }
 
   @Test
-  void aMemberWithoutItsDataDoesNotLinger() {
+  void memberThatLostItsDataStopsImmediately() {
     List<Throwable> stops = new ArrayList<>();
     MetaStoreException lost = MetaStoreException.dataLost(directory);
     PdServer.lingerIfRemoved((_, cause) -> stops.add(cause)).stop("stopped", lost);

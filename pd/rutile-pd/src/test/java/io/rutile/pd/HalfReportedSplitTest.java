@@ -35,7 +35,7 @@ class HalfReportedSplitTest {
   }
 
   @Test
-  void lookupsGetTheOldRegionWhole() {
+  void lookupsOfUnreportedRangesReturnThePreSplitRegion() {
     try (PdHarness pd = halfSplit()) {
       assertThat(Stream.of("a", "h", "z").map(text -> find(pd, text)))
           .containsExactly(BEFORE, MIDDLE, BEFORE);

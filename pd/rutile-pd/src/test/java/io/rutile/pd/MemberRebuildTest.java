@@ -40,7 +40,7 @@ class MemberRebuildTest {
   }
 
   @Test
-  void theOnlyCopyIsLeftAlone() throws IOException {
+  void soleMemberWithCorruptFilesIsNotRebuilt() throws IOException {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       long clusterId = group.leader().clusterId();
       group.stop("pd1");

@@ -62,7 +62,7 @@ class MissingReplicasTest {
   }
 
   @Test
-  void noStoreWaitsForAReplicaThatItCannotGet() {
+  void storeDoesNotWaitForReplicaThatItCannotReceive() {
     report(voter(1), voter(2));
     pd.post("/pd/api/v1/config", "{\"location-labels\": \"zone\", \"isolation-level\": \"zone\"}");
     pd.post("/pd/api/v1/store/4/label", "{\"zone\": \"z2\"}");
@@ -75,7 +75,7 @@ class MissingReplicasTest {
   }
 
   @Test
-  void noStoreWaitsForAPausedChecker() {
+  void storeDoesNotWaitWhileCheckerIsPaused() {
     report(voter(1), voter(2));
     pd.post("/pd/api/v1/checker/replica", "{\"delay\": 3600}");
     assertThat(missing(3)).as("placement rules are on").isEqualTo(ONE);

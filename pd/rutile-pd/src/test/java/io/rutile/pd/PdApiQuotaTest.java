@@ -98,7 +98,7 @@ class PdApiQuotaTest {
   }
 
   @Test
-  void aFullPdRefusesGrowthAndKeepsItsBookkeeping() throws Exception {
+  void fullQuotaRejectsGrowthButAllowsBookkeeping() throws Exception {
     int rules = 0;
     while (rules < 20 && putLabel("r" + rules).statusCode() == 200) {
       rules++;
@@ -159,7 +159,7 @@ class PdApiQuotaTest {
   }
 
   @Test
-  void theLabelsOfAStoreCannotPileUp() {
+  void storeLabelCountIsLimited() {
     for (int i = 0; i <= 64; i++) {
       Store.Builder store = Store.newBuilder().setId(1);
       store.addLabelsBuilder().setKey("k" + i).setValue("v");

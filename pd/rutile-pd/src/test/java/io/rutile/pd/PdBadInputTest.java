@@ -65,7 +65,7 @@ class PdBadInputTest {
   }
 
   @Test
-  void aCallForAnotherClusterChangesNothing() {
+  void requestWithWrongClusterIdIsRejected() {
     List<Store> before = stores();
     Store moved = before.getFirst().toBuilder().setAddress("elsewhere:1").build();
     PutStoreRequest request =
@@ -173,7 +173,7 @@ class PdBadInputTest {
   }
 
   @Test
-  void strictLabelsAreExactlyTheLocationLabels() {
+  void strictLabelMatchingRequiresExactlyTheLocationLabels() {
     pd.post(CONFIG, "{\"location-labels\": \"zone\", \"strictly-match-label\": \"true\"}");
     String labels = "/pd/api/v1/store/1/label";
     assertThat(pd.send("POST", labels, "{\"rack\": \"r\"}").body())

@@ -40,7 +40,7 @@ class PdRequestMemoryTest {
   }
 
   @Test
-  void globalConfigCannotMultiplyAPathOrAValue() {
+  void globalConfigRejectsRequestsThatExpandTooMuch() {
     var item = GlobalConfigItem.newBuilder().setName("a");
     var store =
         StoreGlobalConfigRequest.newBuilder()
@@ -57,7 +57,7 @@ class PdRequestMemoryTest {
   }
 
   @Test
-  void splitIdsCountEveryPeer() {
+  void askBatchSplitLimitCountsPeerIds() {
     var ask =
         AskBatchSplitRequest.newBuilder()
             .setHeader(pd.header())

@@ -171,7 +171,7 @@ class PeerTransportTest {
   }
 
   @Test
-  void aMemberWithoutInstallFileGetsTheSnapshotInOneMessage() throws IOException {
+  void snapshotFallsBackToOneMessageWithoutInstallFileRpc() throws IOException {
     Node leader = filledLeader();
     Node joiner = new Node(2, CLUSTER, leader, Integer.MAX_VALUE);
     var older = ServerServiceDefinition.builder(PdPeerGrpc.SERVICE_NAME);

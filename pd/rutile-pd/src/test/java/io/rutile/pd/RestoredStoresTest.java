@@ -33,7 +33,7 @@ class RestoredStoresTest {
   @TempDir Path directory;
 
   @Test
-  void storesKeepTheAddressesOfTheirLatestStart() {
+  void mergeKeepsStoreAddressWithLatestStartTimestamp() {
     try (PdHarness pd = new PdHarness(directory);
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       pd.bootstrap(2);

@@ -141,7 +141,7 @@ class SplitAndScatterTest {
   }
 
   @Test
-  void aSingleRegionIsRefusedWithAnErrorOnlyIfARetryWillHelp() {
+  void singleRegionScatterReturnsErrorOnlyIfRetryable() {
     assertThat(scatter(5).getHeader().getError().getMessage()).contains("not found");
     Region fresh = PdHarness.region(5, "m", "t", 2, 1, 2, 3);
     Region degraded = PdHarness.region(6, "t", "", 2, 1, 2, 3);

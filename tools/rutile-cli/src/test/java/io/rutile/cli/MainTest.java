@@ -164,7 +164,7 @@ class MainTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"kv put -h", "kv put --raw --help", "pd-ctl store 1 --help"})
-  void helpThatCannotBeAValueIsPrinted(String line) {
+  void unambiguousHelpFlagPrintsUsage(String line) {
     CommandRun run = CommandRun.of(line.split(" "));
     assertThat(run.exitCode()).isZero();
     assertThat(run.out()).contains("Usage:");

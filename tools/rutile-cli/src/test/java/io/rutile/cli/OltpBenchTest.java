@@ -48,7 +48,7 @@ class OltpBenchTest {
   }
 
   @Test
-  void aRunWithoutAClusterSaysHowToNameOne() {
+  void missingClusterIsAUsageErrorWithAHint() {
     CommandRun run = CommandRun.of("bench", "oltp");
 
     assertThat(run.exitCode()).isEqualTo(2);

@@ -32,7 +32,7 @@ class HostExitTest {
   @TempDir Path directory;
 
   @Test
-  void encryptedClustersLeaveTheHostItsRocksDbThreadsAndExitHandlers() throws Exception {
+  void closingEncryptedClusterKeepsHostRocksDbThreadsAndExitHandlers() throws Exception {
     assertThat(runHost(true)).isEqualTo(HANDLER_STATUS);
   }
 

@@ -36,7 +36,7 @@ class RealServersTest {
   }
 
   @Test
-  void nothingSurvivesTheTestsJvmEvenWhilePaused() throws IOException {
+  void killingTestJvmCleansUpEvenPausedServers() throws IOException {
     Process jvm =
         new ProcessBuilder(java(Victim.class.getName())).redirectErrorStream(true).start();
     Path directory;

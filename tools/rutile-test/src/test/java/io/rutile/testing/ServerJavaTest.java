@@ -25,7 +25,7 @@ class ServerJavaTest {
   }
 
   @Test
-  void saysWhatToInstallWhenThereIsNone() throws IOException {
+  void errorSaysWhatToInstallWhenNoJavaIsFound() throws IOException {
     Path own = javaHome("21.0.2");
     Path search = script("exit 1");
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DebugClientTest {
   @ParameterizedTest
   @CsvSource({"7, 1, store ID mismatch", "8, 2, cluster ID mismatch", "7, 2, Debug/GetStoreInfo"})
-  void onlyTheStoreThatPdNamedGetsTheCall(long clusterId, long storeId, String error)
+  void callIsCheckedAgainstClusterAndStoreId(long clusterId, long storeId, String error)
       throws IOException {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))

@@ -111,7 +111,7 @@ class RawClientTest {
   }
 
   @Test
-  void aRetryNeedsNoPd() {
+  void retrySucceedsWhilePdIsDown() {
     store.onCut = () -> lookupsLeft.set(0);
     client.delete(KEY, false);
     assertThat(store.deletes).hasValue(2);
@@ -131,7 +131,7 @@ class RawClientTest {
   }
 
   @Test
-  void theOtherPeersAreAskedBeforePdWhenTheLeaderIsGone() throws IOException {
+  void triesOtherPeersBeforePdWhenLeaderIsDown() throws IOException {
     store.cut = false;
     refusals.set(Integer.MAX_VALUE);
     RawClient twoPeerClient =

@@ -52,7 +52,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void aMemberThatDoesNotKnowItsClusterYetIsAskedAgain() {
+  void connectRetriesUntilMemberReportsClusterId() {
     client.close();
     pd.forgetCluster(true);
     int discoveries = pd.discoveries.get();
@@ -119,7 +119,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void aLeaderThatAnswersLateIsWaitedFor() throws Exception {
+  void tsoWaitsForSlowLeaderWithoutResending() throws Exception {
     long before = client.tso().join();
     CompletableFuture<Long> waiting = askSilentLeader();
     int requests = pd.tsoRequests.get();
@@ -194,7 +194,7 @@ class GrpcPdClientTest {
   }
 
   @Test
-  void anRpcThatPdLacksIsTyped() {
+  void unsupportedRpcFailsAsUnimplemented() {
     assertThatThrownBy(() -> PdClient.await(client.isBootstrapped()))
         .isInstanceOfSatisfying(
             PdException.class, e -> assertThat(e.kind()).isEqualTo(PdException.Kind.UNIMPLEMENTED));

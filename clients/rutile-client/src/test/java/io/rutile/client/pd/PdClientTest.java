@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class PdClientTest {
   @Test
-  void anImplementationWithoutKeyspaceGcSafePointGetsItFromTheOtherCalls() {
+  void defaultKeyspaceGcSafePointUsesOlderMethods() {
     InvocationHandler older =
         (proxy, method, arguments) ->
             switch (method.getName()) {

@@ -56,7 +56,7 @@ class PdDiscoveryTest {
   }
 
   @Test
-  void oneSlowMemberAmongRetiredAddressesIsEnough() throws Exception {
+  void discoveryWaitsForSlowMemberWhenOthersAreDown() throws Exception {
     a.server.shutdownNow().awaitTermination();
     b.server.shutdownNow().awaitTermination();
     c.leader = c;
@@ -70,7 +70,7 @@ class PdDiscoveryTest {
   }
 
   @Test
-  void lateAnswerCountsAfterRemovedMembersKnewNoLeader() {
+  void lateResponseSetsLeaderAfterDiscoveryFailed() {
     c.leader = c;
     c.gate = new CompletableFuture<>();
     LeaderTracker leaders = new LeaderTracker(channels, List.of(a.url, b.url, c.url));
@@ -82,7 +82,7 @@ class PdDiscoveryTest {
   }
 
   @Test
-  void memberWithoutALeaderStillNamesTheOthers() {
+  void discoversLeaderThroughMemberListOfLeaderlessSeed() {
     b.leader = c;
     c.leader = c;
     try (GrpcPdClient client = connect(a)) {
@@ -107,7 +107,7 @@ class PdDiscoveryTest {
   }
 
   @Test
-  void deadLeaderIsNotReportedOnceMembersStopNamingIt() throws Exception {
+  void leaderFailureClearsOnceMembersStopReportingThatLeader() throws Exception {
     members.forEach(member -> member.leader = c);
     LeaderTracker leaders = new LeaderTracker(channels, List.of(a.url));
     leaders.discover().join();

@@ -39,14 +39,14 @@ class TimestampOutageTest {
   }
 
   @Test
-  void noMemberNamesALeader() {
+  void missingLeaderIsRecognizedAsOutage() {
     pd.forgetLeader(true);
     pd.lead(1);
     assertOutage();
   }
 
   @Test
-  void theFollowersNameAnUnreachableLeader() {
+  void unreachableLeaderIsRecognizedAsOutage() {
     pd.stopLeader();
     assertOutage();
   }

@@ -66,7 +66,7 @@ class CodecTest {
   }
 
   @Seeds(5)
-  void ceilingSplitsKeysAsTheBoundSplitsTheirEncodings(long seed) {
+  void ceilingIsSmallestKeyWhoseEncodingIsAtLeastTheBound(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       byte[] plain = bytes(random);
@@ -96,7 +96,7 @@ class CodecTest {
   }
 
   @Seeds(5)
-  void decodersThrowNothingButCorruption(long seed) {
+  void decodersThrowOnlyCorruptionException(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       byte[] input = bytes(random);

@@ -43,7 +43,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void refusesAFileThatWasBrokenSinceTheStart() {
+  void refusesToEditAnInvalidFile() {
     assertThatThrownBy(() -> set("a = 1\n[net\n", "a", "2"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("x.toml:2: ");
@@ -53,7 +53,7 @@ class ConfigFileTest {
   }
 
   @Seeds(5)
-  void anyChangeToAFileOfAnyStyleReloadsWithOnlyThatChange(long seed) {
+  void editChangesOnlyTheGivenKeyInAnyTomlStyle(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int file = 0; file < 40; file++) {
       String text = randomFile(random);

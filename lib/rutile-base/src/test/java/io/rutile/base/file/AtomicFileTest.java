@@ -16,7 +16,7 @@ class AtomicFileTest {
   @TempDir Path directory;
 
   @Test
-  void aLinkAndThePermissionsOfItsTargetSurvive() throws IOException {
+  void replacePreservesSymlinkAndTargetPermissions() throws IOException {
     Path target = Files.writeString(directory.resolve("target"), "old");
     Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rw-r-----"));
     Path link = Files.createSymbolicLink(directory.resolve("link"), target);

@@ -18,7 +18,7 @@ class TempDirectoryTest {
   @TempDir Path directory;
 
   @Test
-  void theFirstUsableCandidateIsTakenAndNoProbeIsLeft() {
+  void picksFirstUsableCandidateAndRemovesProbeFile() {
     Path created =
         TempDirectory.createExecutable("lib", List.of(directory.resolve("missing"), directory));
     assertThat(directory.toFile().listFiles()).containsExactly(created.toFile());

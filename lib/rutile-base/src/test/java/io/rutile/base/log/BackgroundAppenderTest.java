@@ -37,7 +37,7 @@ class BackgroundAppenderTest {
   }
 
   @Test
-  void aHungDiskBlocksNoCallerAndLosesNoEvent() {
+  void hungDiskDoesNotBlockCallersOrLoseEvents() {
     log.info("first");
     log.info("second");
     thawed.complete(null);
@@ -47,7 +47,7 @@ class BackgroundAppenderTest {
   }
 
   @Test
-  void eventsBeyondTheQueuesBytesAreDroppedAndCounted() {
+  void eventsOverQueueByteLimitAreDroppedAndCounted() {
     String mebibyte = "x".repeat(1 << 20);
     for (int i = 0; i < 20; i++) {
       log.info(mebibyte);

@@ -88,7 +88,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void oneNameIsOneMetric() {
+  void nameCannotBeReregisteredWithDifferentTypeOrLabels() {
     assertThat(registry.counter("a", "h", "x")).isSameAs(registry.counter("a", "h", "x"));
     assertThatThrownBy(() -> registry.counter("a", "h", "y"))
         .isInstanceOf(IllegalStateException.class)

@@ -22,7 +22,7 @@ class RateLimiterTest {
   }
 
   @Test
-  void idleTimeIsNotSavedUp() {
+  void idleTimeDoesNotAccumulateCredit() {
     assertThat(limiter.reserve(100)).isEqualTo(SECOND);
     clock.advanceNanos(60 * SECOND);
     assertThat(limiter.reserve(100)).isEqualTo(SECOND);
@@ -44,7 +44,7 @@ class RateLimiterTest {
   }
 
   @Test
-  void aNewRateForgivesTheBacklog() {
+  void changingRateClearsBacklog() {
     assertThat(limiter.reserve(1_000_000)).isEqualTo(10_000 * SECOND);
     rate.set(1_000);
     assertThat(limiter.reserve(1_000)).isEqualTo(SECOND);

@@ -21,7 +21,7 @@ class ServerAllocatorTest {
   }
 
   @Test
-  void aSmallBufferPinsLittleAfterABurst() {
+  void smallBufferRetainsLittleMemoryAfterBurst() {
     List<ByteBuf> burst = Stream.generate(() -> allocator.directBuffer(8192)).limit(1000).toList();
     burst.stream().skip(1).forEach(ByteBuf::release);
     assertThat(allocator.metric().usedDirectMemory()).isBetween(1L, 1L << 20);

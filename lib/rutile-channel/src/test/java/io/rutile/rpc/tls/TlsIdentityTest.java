@@ -58,7 +58,7 @@ class TlsIdentityTest {
   }
 
   @Test
-  void filesAreReadAsEditorsAndToolsSaveThem() throws IOException {
+  void acceptsCommonFileEncodingsAndLayouts() throws IOException {
     String cert = pem("p256.crt");
     String key = pem("p256-sec1.key");
     String both = key + cert + pem("ca.crt");
@@ -100,7 +100,7 @@ class TlsIdentityTest {
   }
 
   @Test
-  void malformedFilesAreNamedWithoutQuotingThem() throws IOException {
+  void errorNamesMalformedFileWithoutQuotingItsContent() throws IOException {
     String cert = pem("p256.crt");
     String key = pem("p256-sec1.key");
     write(key, cert);

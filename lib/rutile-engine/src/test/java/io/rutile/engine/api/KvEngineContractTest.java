@@ -236,7 +236,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void anIngestWaitsForWorkBetweenIngestions() throws Exception {
+  void ingestBlocksWhileBetweenIngestionsTaskRuns() throws Exception {
     put(Cf.WRITE, "a", "old");
     Path file = directory.resolve("one.sst");
     try (SstWriter writer = engine().newSstWriter(Cf.WRITE, file)) {
@@ -385,7 +385,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void useAfterCloseIsTyped() {
+  void useAfterCloseThrowsEngineException() {
     KvEngine engine = engine();
     put(Cf.DEFAULT, "a", "1");
     EngineSnapshot snapshot = engine.snapshot();

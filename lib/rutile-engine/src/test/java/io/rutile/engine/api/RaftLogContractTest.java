@@ -145,7 +145,7 @@ class RaftLogContractTest {
   }
 
   @Test
-  void useAfterCloseIsTyped() {
+  void useAfterCloseThrowsEngineException() {
     RaftLog log = log();
     write(batch -> batch.append(1, 1, entries("a")));
     log.close();

@@ -44,7 +44,7 @@ class KmsMasterKeyTest {
   }
 
   @Test
-  void anOutageAtStartIsNotAWrongKeyAndChangesNothing() throws IOException {
+  void kmsOutageAtStartIsRetryableAndLeavesKeyFileUnchanged() throws IOException {
     use(start(key("a"), NONE));
     byte[] before = Files.readAllBytes(keyFile());
     kms.down = true;
@@ -81,7 +81,7 @@ class KmsMasterKeyTest {
   }
 
   @Test
-  void nothingIsSealedByAKeyThatMayNotDecrypt() throws IOException {
+  void doesNotRotateToKeyWithoutDecryptPermission() throws IOException {
     MasterKeySettings file = file();
     use(start(file, NONE));
     byte[] before = Files.readAllBytes(keyFile());
@@ -93,7 +93,7 @@ class KmsMasterKeyTest {
   }
 
   @Test
-  void unusedKeysAreSetAsideOnlyForAKeyThatWorks() {
+  void unusedKeyFileIsMovedAsideOnlyIfMasterKeyWorks() {
     use(start(key("a"), NONE));
     inUse.clear();
     kms.deniesDecryption = true;
@@ -160,7 +160,7 @@ class KmsMasterKeyTest {
   }
 
   @Test
-  void aLateRewrapLeavesTheKeysOfTheNextStartAlone() throws Exception {
+  void rewrapAfterCloseDoesNotOverwriteNewerKeyFile() throws Exception {
     FileKeys stopped = start(key("a"), NONE);
     use(stopped);
     stopped.followKmsRotation(timers).close();

@@ -30,7 +30,7 @@ class PowerLossTest {
   }
 
   @Test
-  void everyPrefixHappensAndSeedsRepeat() {
+  void crashCanKeepAnyPrefixAndIsDeterministic() {
     Set<Integer> seen = new HashSet<>();
     for (int seed = 0; seed < 200; seed++) {
       int[] survivors = new int[2];

@@ -12,7 +12,7 @@ class NoSpaceTest {
   /** The device fails every write with ENOSPC, whose message is in this process's locale. */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aFullDeviceIsNoSpace() throws IOException {
+  void recognizesEnospcFromFullDevice() throws IOException {
     IOException failure = null;
     try (FileOutputStream full = new FileOutputStream("/dev/full")) {
       full.write(1);

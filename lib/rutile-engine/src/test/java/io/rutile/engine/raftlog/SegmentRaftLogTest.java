@@ -30,7 +30,7 @@ class SegmentRaftLogTest {
   @TempDir Path temporary;
 
   @Test
-  void deadSegmentsAreRecycledAndIdleGroupsPinNothing() throws IOException {
+  void deadSegmentsAreRecycledDespiteIdleGroups() throws IOException {
     Path directory = temporary.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       append(log, 2, 5, 100);
@@ -157,7 +157,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void aSmallDiskLowersTheThresholdAndGetsRecycledFilesBack() {
+  void lowSpaceLimitLowersPurgeThresholdAndFreesRecycledFiles() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {
       for (int index = 1; index <= 10; index++) {
         append(log, 7, index, 900);
@@ -233,7 +233,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void directoryHasOneOwner() {
+  void directoryIsLockedWhileOpen() {
     Path directory = temporary.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       assertThat(log.usedBytes()).isPositive();
@@ -339,7 +339,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void aNewLogDoesNotReviveTheRecycledFilesOfAnOldOne() throws IOException {
+  void newLogDoesNotReplayRecycledFilesOfOldLog() throws IOException {
     Path directory = temporary.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 20; index++) {
@@ -445,7 +445,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void batchLargerThanASegmentGetsItsOwn() {
+  void batchLargerThanASegmentSurvivesReopen() {
     Path directory = temporary.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       append(log, 1, 1, 100);

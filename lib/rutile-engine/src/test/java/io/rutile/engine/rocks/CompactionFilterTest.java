@@ -123,7 +123,7 @@ class CompactionFilterTest {
   }
 
   @Test
-  void compactionsWithoutARunOrWithABrokenOneDropNothing() {
+  void disabledOrFailingFilterKeepsAllRecords() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter)) {
       filter.on = false;
       fill(engine, Cf.WRITE);

@@ -54,7 +54,7 @@ class CorruptFilesTest {
   private @Nullable FileKeys keys;
 
   @Test
-  void aFileIsDroppedOnceOlderSnapshotsAreClosedAndItsNeighborsStay() throws IOException {
+  void dropWaitsForOlderSnapshotsAndKeepsNeighboringFiles() throws IOException {
     try (RocksKvEngine engine = open()) {
       AtomicInteger suspicions = new AtomicInteger();
       engine.integrity().onSuspicion(suspicions::incrementAndGet);
@@ -88,7 +88,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aCompactionThatMeetsTheFileReportsItAndWritesContinue() throws IOException {
+  void compactionReportsCorruptFileAndWritesContinue() throws IOException {
     config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 1));
     try (RocksKvEngine engine = open()) {
       flipMiddle(writeCompacted(engine, "b"));
@@ -104,7 +104,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void writesDoNotWaitForCompactionsThatACorruptFileFails() throws IOException {
+  void writesDoNotStallWhenCorruptFileFailsCompactions() throws IOException {
     config =
         config.with(
             Map.of(
@@ -170,7 +170,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void compactionsStayPausedJustWhileAFileWaitsForOne() throws IOException {
+  void compactionsArePausedOnlyWhileDropWaitsForRunningCompaction() throws IOException {
     config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 2));
     Semaphore gate = new Semaphore(1);
     CompactionFilter gated =
@@ -223,7 +223,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void onlyFilesThatTheEngineNeedsCanBeMissing() throws IOException {
+  void onlyLiveFilesAreReportedMissing() throws IOException {
     try (RocksKvEngine engine = open()) {
       Path replaced = writeFlushed(engine, "a");
       Path lost = writeCompacted(engine, "a");
@@ -240,7 +240,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aFileThatWasOnlyUnreadableIsClearedUnlessItIsBeingDropped() throws IOException {
+  void recheckClearsTemporarilyUnreadableFileUnlessBeingDropped() throws IOException {
     try (RocksKvEngine engine = open()) {
       FileIntegrity integrity = engine.integrity();
       Path file = writeFlushed(engine, "a");
@@ -345,8 +345,7 @@ class CorruptFilesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aManifestThatLostAFlushIsRefusedBeforeItsFileIsDeleted(boolean encrypted)
-      throws IOException {
+  void manifestMissingAFlushIsRefusedWithoutDeletingTheSst(boolean encrypted) throws IOException {
     keys = encrypted ? newKeys() : null;
     Path manifest;
     long length;
@@ -374,7 +373,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aCurrentFileThatCannotBeExaminedIsNotMissing() throws IOException {
+  void inaccessibleCurrentFileIsAnIoError() throws IOException {
     try (RocksKvEngine engine = open()) {
       writeFlushed(engine, "a");
     }

@@ -77,7 +77,7 @@ class CrashRecoveryTest {
   }
 
   @Test
-  void aSyncAndAnIngestHoldWhileAnotherColumnFamilyIsFlushing() throws IOException {
+  void syncAndIngestAreDurableWhileAnotherCfIsFlushing() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
     engine.configure(config().with(Map.of("rocksdb.rate-bytes-per-sec", "1KB")));
     write(Cf.DEFAULT, value(random, 512 << 10));

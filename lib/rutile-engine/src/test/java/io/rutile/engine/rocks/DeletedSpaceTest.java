@@ -78,7 +78,7 @@ class DeletedSpaceTest {
   }
 
   @Test
-  void aPassListsTheFilesOnceAndTheNextFindsWhatIsNew() {
+  void newTombstonesAreFoundOnlyInTheNextPass() {
     delete(0, KEYS / 2, 1);
     engine.flush();
     assertThat(reclaimSpace()).isTrue();
@@ -137,7 +137,7 @@ class DeletedSpaceTest {
   }
 
   @Test
-  void aCompactionCostsTheWholeFilesThatItOverlaps() {
+  void compactionCostCountsWholeOverlappingFiles() {
     CompactionCost cost =
         engine.compactionCost(Cf.DEFAULT, Numbers.longBytes(10), Numbers.longBytes(60));
 

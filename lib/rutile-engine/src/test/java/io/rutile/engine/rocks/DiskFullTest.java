@@ -204,7 +204,7 @@ class DiskFullTest {
 
   /** On XFS, even an empty WAL file needs space. */
   @Test
-  void aPlainEngineStartsNoFlushOnAFullDisk() throws IOException {
+  void unencryptedEngineDoesNotStartFlushOnFullDisk() throws IOException {
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), tinyMemtables())) {
       put(engine, 0);
       Path files = useUpInodes();

@@ -199,7 +199,7 @@ class EncryptedEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void survivesThePowerCutsThatAPlainEngineSurvives(Tear tear) throws IOException {
+  void plainAndEncryptedEnginesRecoverFromTornWrites(Tear tear) throws IOException {
     for (FileKeys keys : new FileKeys[] {null, keys("ab")}) {
       Path db = directory.resolve(keys == null ? "plain" : "encrypted");
       try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys)) {

@@ -88,7 +88,7 @@ class PooledIteratorTest {
   }
 
   @Test
-  void aClosedCursorCannotReachItsSuccessorsIterator() {
+  void closedCursorCannotAccessReusedIterator() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, CONFIG)) {
       EngineSnapshot snapshot = engine.snapshot();
       InPlaceCursor first = snapshot.inPlace(Cf.WRITE, key(1), key(2), ReadOptions.DEFAULT);
@@ -108,7 +108,7 @@ class PooledIteratorTest {
   }
 
   @Test
-  void aSnapshotThatIsNoLongerSharedKeepsNoIterators() {
+  void snapshotReleasesPooledIteratorsOnceNoLongerShared() {
     RocksKvEngine rocks = RocksKvEngine.open(directory, CONFIG);
     try (StagedEngine engine = new StagedEngine(rocks, 16, 16);
         EngineSnapshot paused = engine.snapshot()) {

@@ -30,7 +30,7 @@ class ProcessExitTest {
   @TempDir Path directory;
 
   @Test
-  void withAnOpenEngineAfterAnEncryptedFlush() throws Exception {
+  void exitsWithOpenEngineAfterEncryptedFlush() throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -49,7 +49,7 @@ class RangeDeletionsTest {
   }
 
   @Test
-  void aLogThatIsTrimmedFromItsStartDoesNotSlowDownWithAge() {
+  void repeatedPrefixDeletionSkipsBoundedTombstones() {
     RocksConfig config = RocksConfig.small().with(Map.of("rocksdb.point-deletes-max", "200"));
     byte[] first = Numbers.longBytes(0);
     long worst = 0;

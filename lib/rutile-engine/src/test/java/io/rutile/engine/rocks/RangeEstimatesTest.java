@@ -30,7 +30,7 @@ class RangeEstimatesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"64MB", "1MB"})
-  void eachTableHasItsOwnSize(String fileSize) {
+  void estimatesReflectEachTablesCompressionRatio(String fileSize) {
     RocksConfig config =
         RocksConfig.small().with(Map.of("rocksdb.defaultcf.target-file-size-base", fileSize));
     try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {

@@ -39,7 +39,7 @@ class RocksCallsTest {
     "ShutdownInProgress, None, stalled writes, CLOSED",
     "InvalidArgument, None, Files have overlapping ranges, INVALID_ARGUMENT"
   })
-  void anyOtherIsReportedAtOnce(Code code, SubCode subCode, String text, Kind kind) {
+  void nonTransientFailureIsNotRetried(Code code, SubCode subCode, String text, Kind kind) {
     assertThatThrownBy(() -> failTimes(1, new Status(code, subCode, text)))
         .hasFieldOrPropertyWithValue("kind", kind)
         .hasMessage("db: write failed: " + text);

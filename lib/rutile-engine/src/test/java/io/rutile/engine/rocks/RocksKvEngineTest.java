@@ -87,7 +87,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void optionsChangeWhileItIsOpen() throws IOException, RocksDBException {
+  void optionsCanBeChangedOnline() throws IOException, RocksDBException {
     Path path = temporary.resolve("db");
     RocksConfig small = RocksConfig.small();
     try (RocksKvEngine engine = open(path)) {
@@ -253,7 +253,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void directoryHasOneOwner() {
+  void directoryIsLockedWhileOpen() {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       assertThat(engine.openHandles()).isZero();
@@ -440,7 +440,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void closingUnderLoadIsTypedForEveryUser() throws InterruptedException {
+  void closeUnderLoadFailsConcurrentCallsAsClosed() throws InterruptedException {
     RocksKvEngine engine = open(temporary.resolve("db"));
     fill(engine, 0, 1000);
     AtomicReference<Throwable> unexpected = new AtomicReference<>();

@@ -178,7 +178,7 @@ class WalRecoveryTest {
    * last writes.
    */
   @Test
-  void writesThatLeaveNoDataAreNotTakenForLost() {
+  void fullyDeletedWritesAreNotMistakenForDataLoss() {
     for (int keyCount : new int[] {0, 1, 5_000}) {
       try (RocksKvEngine engine = open();
           WriteBatch deletion = engine.newWriteBatch()) {
@@ -251,7 +251,7 @@ class WalRecoveryTest {
 
   /** The record is truncated in its first, a middle or its last fragment. */
   @Test
-  void halfARecordInAPartlyFlushedWalIsIgnored() throws IOException {
+  void tornRecordInPartlyFlushedWalIsIgnored() throws IOException {
     for (int kilobytes : new int[] {8, 60, 97}) {
       db = directory.resolve("db" + kilobytes);
       Path wal = writePartlyFlushed();
@@ -263,7 +263,7 @@ class WalRecoveryTest {
   }
 
   @Test
-  void aCorruptLengthIsNotHalfARecord() throws IOException {
+  void corruptLengthIsNotMistakenForTornRecord() throws IOException {
     try (RocksKvEngine engine = open()) {
       write(engine, 0, 898);
       write(engine, 1, 91);

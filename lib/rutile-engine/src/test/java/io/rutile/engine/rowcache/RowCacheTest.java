@@ -164,7 +164,7 @@ class RowCacheTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
-  void aShardThatRunsOutOfMemoryWorksWithThePagesItHas(int pages) {
+  void shardKeepsUsingExistingPagesAfterOutOfMemory(int pages) {
     AtomicInteger allocations = new AtomicInteger();
     RowShard shard =
         new RowShard(
@@ -202,7 +202,7 @@ class RowCacheTest {
   }
 
   @Test
-  void aDeletedRangeLosesItsRows() {
+  void rangeDeletionInvalidatesCachedRows() {
     keepNow(Cf.DEFAULT, "a", "1");
     keepNow(Cf.DEFAULT, "z", "1");
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -242,7 +242,7 @@ class RowCacheTest {
   }
 
   @Test
-  void writeIsMarkedBeforeItCanBeSeenAndUntilItIsSeenByAll() {
+  void rowReadDuringAWriteIsNotCached() {
     put(Cf.DEFAULT, bytes("k"), "1");
     keepNow(Cf.DEFAULT, "k", "1");
     List<EngineSnapshot> taken = new ArrayList<>();
@@ -424,7 +424,7 @@ class RowCacheTest {
   }
 
   @Seeds(20)
-  void aChangedRangeLosesItsRowsAndNoOthers(long seed) {
+  void ingestInvalidatesOnlyRowsInItsRange(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> keys = List.of("a", "b", "c", "d", "e", "f", "g", "h", "i");
     for (int round = 0; round < 10; round++) {

@@ -191,7 +191,7 @@ class StagedEngineTest {
   }
 
   @Seeds(40)
-  void keysPassBetweenLanesAfterASharedWrite(long seed) {
+  void keysCanChangeLanesAfterASharedWrite(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int step = 0; step < 300; step++) {
       if (random.nextInt(8) == 0) {
@@ -356,7 +356,7 @@ class StagedEngineTest {
   }
 
   @Test
-  void releasedLocksCostReadsNothing() {
+  void readsOfReleasedLocksDoNotReachTheEngine() {
     for (int i = 0; i < 100; i++) {
       byte[] key = {(byte) i};
       write(batch -> batch.put(Cf.LOCK, key, key));

@@ -8,7 +8,7 @@ class LeaseBoundTest {
   private final LeaseBound bound = new LeaseBound();
 
   @Test
-  void prolongsOnlyLaterAcknowledgmentsAndOnlyForTheNotice() {
+  void prolongsOnlyForMessagesSentAfterEmbargoBeganAndWhileItLasts() {
     bound.setEmbargo(new LeaseBound.Embargo(10, 100, 5));
     assertThat(bound.prolongs(11, 9, 104)).isTrue();
     assertThat(bound.prolongs(10, 9, 104)).isFalse();
@@ -17,7 +17,7 @@ class LeaseBoundTest {
   }
 
   @Test
-  void aStoreThatGivesNoNoticeProlongsNothingEvenForAStalledReader() {
+  void zeroLengthEmbargoNeverProlongsLease() {
     bound.setEmbargo(new LeaseBound.Embargo(10, 100, 0));
     assertThat(bound.prolongs(11, 9, 99)).isFalse();
   }

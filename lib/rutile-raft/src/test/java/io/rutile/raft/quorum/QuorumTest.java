@@ -110,7 +110,7 @@ class QuorumTest {
   }
 
   @Test
-  void theFirstVoteOfAMemberCounts() {
+  void onlyTheFirstVoteOfAMemberCounts() {
     VoteTally tally = new VoteTally();
     tally.record(1, false);
     tally.record(1, true);
@@ -118,7 +118,7 @@ class QuorumTest {
   }
 
   @Test
-  void emptyMajorityAgreesToEverything() {
+  void emptyMajorityCommitsAnyIndexAndWinsAnyVote() {
     assertThat(Majority.EMPTY.committed(id -> 0)).isEqualTo(Long.MAX_VALUE);
     assertThat(Majority.EMPTY.vote(id -> Vote.NO)).isEqualTo(VoteResult.WON);
   }

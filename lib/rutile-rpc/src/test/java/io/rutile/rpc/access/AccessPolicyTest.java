@@ -52,7 +52,7 @@ class AccessPolicyTest {
   }
 
   @Test
-  void onlyServersSpeakForOtherCallers() {
+  void onlyServersCanActOnBehalfOfOtherCallers() {
     assertThat(policy.principal(List.of("shop", "store", "store"))).isEqualTo("shop");
     assertThat(policy.principal(List.of("store", "shop", "store"))).isEqualTo("shop");
     String header = CallerChain.append(CallerChain.append(null, "store,é"), "store");

@@ -28,7 +28,7 @@ class NetworkBuffersTest {
   }
 
   @Test
-  void theLongestStalledCallsGoFirstAndNoMoreThanNeeded() {
+  void evictsLongestStalledCallsFirstAndOnlyAsManyAsNeeded() {
     for (String name : List.of("a", "b", "c")) {
       call(connect(), name, MB);
       clock.advanceMillis(1000);
@@ -59,7 +59,7 @@ class NetworkBuffersTest {
   }
 
   @Test
-  void theLargestConnectionLosesItsNewestLargeCall() {
+  void evictsNewestLargeCallOfLargestConnection() {
     BufferAccount greedy = connect();
     call(greedy, "old", 6 * MB);
     call(greedy, "new", 4 * MB);
@@ -77,7 +77,7 @@ class NetworkBuffersTest {
   }
 
   @Test
-  void onlyPeersAndSmallCallsPassTheHardLimit() {
+  void onlyPeersAndSmallCallsMayExceedTheHardLimit() {
     call(connect(), "stalled", 11 * MB);
     clock.advanceMillis(1000);
     assertThat(call(connect(), "early", 4 * MB).admit()).isFalse();

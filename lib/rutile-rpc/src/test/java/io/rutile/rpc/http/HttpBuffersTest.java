@@ -53,14 +53,14 @@ class HttpBuffersTest {
   }
 
   @Test
-  void theDeclaredLengthDecidesWhetherAClientMayContinue() {
+  void expectContinueIsRejectedIfContentLengthIsTooLarge() {
     String head = "POST /small HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: ";
     assertThat(status(head + "10\r\n\r\n")).isEqualTo(100);
     assertThat(status(head + "10000000\r\n\r\n")).isEqualTo(413);
   }
 
   @Test
-  void tinyObjectsCountWithTheirParsedSize() {
+  void bodyOfTinyJsonObjectsIsChargedAtParsedSize() {
     assertThat(status(POST.replace("xxxx", "{}, ") + "x")).isEqualTo(413);
   }
 

@@ -93,7 +93,7 @@ class StreamedResponseTest {
   }
 
   @Test
-  void aFailureNeverLooksLikeACompleteBody() throws IOException {
+  void failedStreamIsNotDeliveredAsCompleteBody() throws IOException {
     assertThat(open("/failing/2").getResponseCode()).isEqualTo(500);
     assertThatIOException().isThrownBy(() -> text(open("/failing/" + MANY).getInputStream()));
     assertThatIOException().isThrownBy(() -> overHttp10("/failing/" + MANY));

@@ -82,7 +82,7 @@ class ChunkStreamTest {
   }
 
   @Test
-  void anAbandonedStreamGivesWayToANewOne() throws Exception {
+  void abandonedStreamIsEvictedForANewOne() throws Exception {
     Client abandoned = admitted();
     // Retry, because the abandoned stream's chunks may still be queued at first, and an active
     // stream is not evicted.

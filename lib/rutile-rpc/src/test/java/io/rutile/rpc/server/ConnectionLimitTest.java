@@ -27,7 +27,7 @@ class ConnectionLimitTest {
   @ParameterizedTest
   @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   @ValueSource(strings = {"", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"})
-  void leakedConnectionsMakeWayForBusyAndNewOnes(String greeting) throws IOException {
+  void leakedConnectionsAreClosedBeforeBusyAndNewOnes(String greeting) throws IOException {
     List<SocketChannel> leaked = new ArrayList<>();
     try (OnePortServer server =
             OnePortServer.builder()

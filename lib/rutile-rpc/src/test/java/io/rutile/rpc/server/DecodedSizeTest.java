@@ -35,7 +35,7 @@ class DecodedSizeTest {
   }
 
   @Test
-  void aMalformedMessageCountsWithItsBytes() {
+  void malformedMessageIsChargedByItsActualLength() {
     byte[] truncated = {0x12, 0x7F, 1};
     assertThat(DecodedSize.of(PrewriteRequest.getDescriptor(), truncated, 0, 3)).isLessThan(1000);
   }

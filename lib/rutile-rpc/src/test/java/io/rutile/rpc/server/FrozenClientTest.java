@@ -80,7 +80,7 @@ class FrozenClientTest {
   }
 
   @Test
-  void leakedStreamsMakeWayBeforeAClientBetweenCalls() throws Exception {
+  void leakedStreamsAreEvictedBeforeAnIdleClient() throws Exception {
     try (OnePortServer server = sending(0, NEVER).maxConnections(3).start();
         FrameClient healthy = new FrameClient(server);
         FrameClient first = new FrameClient(server);
@@ -123,7 +123,7 @@ class FrozenClientTest {
   }
 
   @Test
-  void streamsFromBeforeALeakSurviveIt() throws Exception {
+  void existingStreamsSurviveAConnectionLeak() throws Exception {
     List<FrameClient> clients = new ArrayList<>();
     try (OnePortServer server = sending(0, NEVER).maxConnections(400).start()) {
       for (int i = 0; i < 420; i++) {

@@ -62,7 +62,7 @@ class LongLivedCallTest {
   }
 
   @Test
-  void theFirstEndWins() throws Exception {
+  void onlyTheFirstCompletionTakesEffect() throws Exception {
     call.finish(MESSAGE);
     call.end(Status.INTERNAL);
     streams.end();
@@ -72,7 +72,7 @@ class LongLivedCallTest {
   }
 
   @Test
-  void aCancelRunsEarlyAndLateCleanups() throws Exception {
+  void cleanupsRunWhetherRegisteredBeforeOrAfterCancel() throws Exception {
     client.cancel(true);
     cleanups.acquire();
     assertThat(call.isOpen()).isFalse();

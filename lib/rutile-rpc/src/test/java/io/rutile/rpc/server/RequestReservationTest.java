@@ -23,7 +23,7 @@ class RequestReservationTest {
   }
 
   @Test
-  void countsAgainIfTheHandlerStartsAfterTheCallHasEnded() {
+  void isChargedAgainIfHandlerStartsAfterCallHasEnded() {
     call.release();
     quota.charge(50);
     call.add(50);
@@ -35,7 +35,7 @@ class RequestReservationTest {
   }
 
   @Test
-  void aTaskHoldsItUntilItEndsEvenByFailing() {
+  void taskHoldsReservationUntilItCompletesOrFails() {
     List<Runnable> queue = new ArrayList<>();
     submit(
         queue::add,
@@ -49,7 +49,7 @@ class RequestReservationTest {
   }
 
   @Test
-  void aRejectedTaskHoldsNothing() {
+  void rejectedTaskReleasesReservation() {
     Executor closed =
         _ -> {
           throw new RejectedExecutionException();

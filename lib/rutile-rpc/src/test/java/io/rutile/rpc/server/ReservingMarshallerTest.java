@@ -131,7 +131,7 @@ class ReservingMarshallerTest {
   }
 
   @Test
-  void onlyALargeMessageNeedsRoom() throws Exception {
+  void fullQuotaRejectsOnlyLargeMessages() throws Exception {
     quota.charge(quota.limitBytes() - 1);
     assertThat(send(keys(10_000).toByteArray())).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(send(keys(1).toByteArray())).isEqualTo(Status.Code.OK);

@@ -60,7 +60,7 @@ class TlsDirectStreamTest extends DirectStreamTest {
   }
 
   @Test
-  void aCallerWithoutTheRightReachesNoReceiver() throws Exception {
+  void unauthorizedCallerDoesNotReachDirectReceiver() throws Exception {
     var call = open(Role.ADMIN, FOR_SERVERS);
 
     assertThatThrownBy(() -> exchange(call, REQUEST)).hasMessageContaining("PERMISSION_DENIED");

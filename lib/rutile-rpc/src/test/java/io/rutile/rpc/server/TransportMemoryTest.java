@@ -119,7 +119,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void aStalledCallMakesWayAndItsConnectionStillServes() throws Exception {
+  void stalledCallIsEvictedAndItsConnectionStaysUsable() throws Exception {
     ManagedChannel frozen = connect();
     Call stalled = stall(frozen, 5);
 
@@ -134,7 +134,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void aClientThatStopsInTheMiddleOfAMessageMakesWay() throws Exception {
+  void callStalledMidMessageIsEvicted() throws Exception {
     try (FrameClient client = new FrameClient(server)) {
       int stream = client.announce(2 * MB);
       client.repeat(80, 0, stream, new byte[16 << 10]);
@@ -149,7 +149,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void aSlowReaderOutlastsAStalledOne() throws Exception {
+  void stalledReaderIsEvictedBeforeSlowReader() throws Exception {
     try (FrameClient slow = new FrameClient(server)) {
       int stream = slow.announce(5);
       slow.send(Http2FrameTypes.DATA, 0, stream, new byte[5]);
@@ -169,7 +169,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void aClientThatStillSendsButDoesNotReadLosesItsRequestMemory() {
+  void clientThatSendsButDoesNotReadIsCancelledAndFreesQuota() {
     MemoryQuota requests = new MemoryQuota(32 * MB);
     ServerCallHandler<byte[], byte[]> handler =
         (call, _) -> {
@@ -189,7 +189,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void anUnreadCallLeavesRoomForALargeResponseInTime() throws Exception {
+  void stallTimeoutFreesBuffersOfUnreadCall() throws Exception {
     try (OnePortServer impatient =
         serving((call, _) -> serve(call)).stallTimeout(STALL_TIMEOUT).start()) {
       new Call(connect(impatient), 11);
@@ -302,7 +302,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void aConnectionGetsHalfOfTheCalls() throws Exception {
+  void oneConnectionMayUseOnlyHalfOfTheCallLimit() throws Exception {
     ManagedChannel greedy = connect();
     List<Call> open = new ArrayList<>();
     for (int i = 0; i < ConnectionCalls.FREE_CALLS + 16; i++) {

@@ -176,7 +176,7 @@ class ClusterTakeoverTest {
   }
 
   @Test
-  void theBootstrapRegionDoesNotComeBackOnceItIsObsolete() {
+  void obsoleteBootstrapRegionIsNotReloaded() {
     reportRegion(PdHarness.region(2, "", "m", 2, 1));
     cluster.housekeep();
     takeOver();

@@ -38,7 +38,7 @@ class StoreProgressTest {
   }
 
   @Test
-  void aNewStoreIsMeasuredByItsShareWhichMayGrow() {
+  void preparingProgressIsRelativeToCurrentTargetSize() {
     after10Seconds(preparing(4, 0, 100));
     after10Seconds(preparing(4, 50, 200));
     assertThat(progress.ofStore(4)).isEqualTo(new Progress(Action.PREPARING, 0.25, 5, 30));

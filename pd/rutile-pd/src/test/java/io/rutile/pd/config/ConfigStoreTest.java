@@ -69,7 +69,7 @@ class ConfigStoreTest {
 
   /** The keys may be fully qualified, nested in their section, or unqualified. */
   @Test
-  void keysWithoutEffectAreAcceptedAsInTheFile() {
+  void ignoredConfigKeysAreAlsoAcceptedOnline() {
     config.change(Map.of("schedule.enable-witness", "true", "replication.max-replicas", 5));
     config.change(Map.of("pd-server", Map.of("server-memory-limit", 0.5, "key-type", "raw")));
     config.change(Map.of("store-limit-version", "v2", "auto-compaction-mode", "periodic"));

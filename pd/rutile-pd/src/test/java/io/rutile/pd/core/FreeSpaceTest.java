@@ -9,7 +9,7 @@ class FreeSpaceTest {
   private static final long GIB = 1L << 30;
 
   @Test
-  void oneReportMovesTheMeanALittle() {
+  void singleReportChangesMeanOnlySlightly() {
     FreeSpace space = FreeSpace.UNKNOWN;
     for (int i = 0; i < 60; i++) {
       space = space.with(100 * GIB);
@@ -30,7 +30,7 @@ class FreeSpaceTest {
   }
 
   @Test
-  void nothingIsFreeBeforeTheFirstReport() {
+  void meanIsZeroBeforeFirstReport() {
     assertThat(FreeSpace.UNKNOWN.meanBytes()).isZero();
   }
 }

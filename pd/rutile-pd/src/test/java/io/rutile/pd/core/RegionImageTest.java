@@ -137,7 +137,7 @@ class RegionImageTest {
   /** Two consecutive splits, whose heartbeats arrive in any order. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-  void aSplitLeavesNoKeyWithoutRegion(long seed) {
+  void everyKeyHasARegionDuringSplit(long seed) {
     List<RegionInfo> reports =
         new ArrayList<>(
             List.of(

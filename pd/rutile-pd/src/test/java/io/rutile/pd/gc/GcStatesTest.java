@@ -70,7 +70,7 @@ class GcStatesTest {
   }
 
   @Test
-  void aKeyspaceReturnsToUnifiedGcOnlyIfThatLosesNothing() {
+  void switchToUnifiedGcRequiresCompatibleSafePointAndBarriers() {
     long shop = keyspaces.create("shop", OWN_GC).getId();
     Map<String, String> unified = Map.of("gc_management_type", "unified");
     gc.updateGcSafePoint(shop, 1000);
@@ -89,7 +89,7 @@ class GcStatesTest {
   }
 
   @Test
-  void aClockJumpExpiresNoBarrier() {
+  void clockJumpDoesNotExpireBarriers() {
     gc.setBarrier(ALL, "cdc-1", 1000, 3600);
 
     clock.jumpWallMillis(86_400_000);
@@ -108,7 +108,7 @@ class GcStatesTest {
   }
 
   @Test
-  void aMinimumStartTimestampOfZeroHoldsNothing() {
+  void zeroMinStartTsDoesNotBlockSafePoint() {
     meta.put("/tidb/server/minstartts/a", "0");
     assertThat(gc.advanceTxnSafePoint(ALL, 2000).now()).isEqualTo(2000);
     meta.put("/tidb/server/minstartts/b", "2500");

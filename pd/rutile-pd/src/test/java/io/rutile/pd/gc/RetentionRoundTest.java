@@ -51,7 +51,7 @@ class RetentionRoundTest {
   }
 
   @Test
-  void aBarrierThatIsSetDuringThePassHolds() {
+  void barrierSetDuringLockResolutionBlocksSafePoint() {
     advance(upTo -> {
       gc.setBarrier(GcScope.UNIFIED, "cdc", minutesAgo(40), 3600);
       return upTo;
@@ -75,7 +75,7 @@ class RetentionRoundTest {
   }
 
   @Test
-  void historyOutlivesTheRetentionThroughClockJumpsAndLeaderChanges() {
+  void retentionIsHonoredAcrossClockJumpsAndLeaderChanges() {
     long seed = FirstSeed.get();
     SplittableRandom random = new SplittableRandom(seed);
     NavigableMap<Long, Long> timestampsByNanos = new TreeMap<>();

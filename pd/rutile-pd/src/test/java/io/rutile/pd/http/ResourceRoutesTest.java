@@ -117,7 +117,7 @@ class ResourceRoutesTest {
         "{\"degraded-mode-wait-duration\": \"x\"}   | degraded-mode-wait-duration",
         "{\"enable-controller-trace-log\": \"no\"}  | must be true or false"
       })
-  void aWrongSettingChangesNothing(String body, String expectedText) {
+  void invalidControllerSettingIsRejected(String body, String expectedText) {
     JsonNode before = pd.get(CONFIG + "/controller");
     assertResponse("POST", "/controller", body, 400, expectedText);
     assertThat(pd.get(CONFIG + "/controller")).isEqualTo(before);

@@ -91,7 +91,7 @@ class RuleRoutesTest {
   }
 
   @Test
-  void theDefaultRuleAndMaxReplicasAreOneSetting() {
+  void defaultRuleAndMaxReplicasStayInSync() {
     pd.post(CONFIG, "{\"max-replicas\": 2}");
     assertThat(pd.get(CONFIG + "/rule/pd/default").get("count").asInt()).isEqualTo(2);
 
@@ -150,7 +150,7 @@ class RuleRoutesTest {
   }
 
   @Test
-  void everyKeyspaceHasItsBoundaries() {
+  void everyKeyspaceGetsARegionLabelRule() {
     assertThat(ids(CONFIG + "/region-label/rules")).containsExactly("keyspaces/0");
     pd.post("/pd/api/v2/keyspaces", "{\"name\":\"one\"}");
     JsonNode rule = pd.get(CONFIG + "/region-label/rule/keyspaces%2F1");

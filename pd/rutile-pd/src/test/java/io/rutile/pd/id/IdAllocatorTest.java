@@ -18,7 +18,7 @@ class IdAllocatorTest {
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(new ManualClock(0)));
 
   @Test
-  void theNextLeaderContinuesAboveEveryIdWithoutHelpFromStoresOrTheClock() {
+  void nextLeaderAllocatesHigherIdsFromPersistedStateAlone() {
     IdAllocator first = leader(0);
     first.allocate();
     long highest = first.allocate(3 * IdAllocator.STEP);
@@ -38,7 +38,7 @@ class IdAllocatorTest {
   }
 
   @Test
-  void oneHeartbeatRevealsABurstThatTheCopyMissed() {
+  void restoredAllocatorSkipsLostIdsAfterObservingOne() {
     leader(0).allocate();
     byte[] copy = meta.get(PATH);
     IdAllocator lost = leader(0);

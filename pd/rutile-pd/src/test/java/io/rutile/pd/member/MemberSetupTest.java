@@ -50,7 +50,7 @@ class MemberSetupTest {
   }
 
   @Test
-  void theTokenCountsOnlyAtTheFirstStart() throws IOException {
+  void clusterTokenAffectsOnlyTheFirstStart() throws IOException {
     List<String> founders = List.of("a=http://a:2380", "b=http://b:2380");
     long blue = found("first", founders, "blue").groupId();
     assertThat(found("second", founders, "blue").groupId()).isEqualTo(blue);

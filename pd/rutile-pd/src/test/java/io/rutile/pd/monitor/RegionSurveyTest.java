@@ -64,7 +64,7 @@ class RegionSurveyTest {
   }
 
   @Test
-  void aLearnerIsNeitherAVoteNorAReplica() {
+  void learnerCountsTowardsNeitherQuorumNorReplicas() {
     Region.Builder region = region(1, "", "", 1, 1, 2, 3).toBuilder();
     region.getPeersBuilder(2).setRole(PeerRole.Learner);
     add(region.build());

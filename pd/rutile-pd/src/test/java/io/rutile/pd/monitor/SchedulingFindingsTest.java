@@ -36,7 +36,7 @@ class SchedulingFindingsTest {
   }
 
   @Test
-  void aStalledRemovalShowsItsObstacleInstead() {
+  void stalledRemovalShowsReasonInsteadOfProgress() {
     assertThat(SchedulingFindings.of(List.of(new Stall(Work.REMOVAL, 4, "no room")), REMOVING))
         .singleElement()
         .satisfies(finding -> {

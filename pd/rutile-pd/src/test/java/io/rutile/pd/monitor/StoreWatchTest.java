@@ -150,7 +150,7 @@ class StoreWatchTest {
   }
 
   @Test
-  void onlyAStoreThatWasKnownBeforeIsMissedWhileItStarts() {
+  void startingStoreCountsAsLostOnlyIfItIsNotNew() {
     // PD sets the last heartbeat when a store registers.
     StoreInfo registered =
         StoreInfo.of(Store.newBuilder().setId(ID).setLastHeartbeat(1).build(), 0, 0);
@@ -175,7 +175,7 @@ class StoreWatchTest {
   }
 
   @Test
-  void behindAFirewallOnlyHeartbeatsCount() {
+  void blockedStatusPortFallsBackToHeartbeats() {
     port = REFUSED;
     assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
     assertThat(watch.isStatusPortBlocked()).isTrue();
@@ -186,7 +186,7 @@ class StoreWatchTest {
   }
 
   @Test
-  void theNextHeartbeatRefutesAProbeThatWasCutOff() {
+  void heartbeatKeepsStoreUpDespiteUnansweredProbes() {
     run(10);
     port = FROZEN;
     run(HEARTBEAT_TICKS);
@@ -194,7 +194,7 @@ class StoreWatchTest {
   }
 
   @Test
-  void anotherStoreAtTheAddressDoesNotVouchForThisOne() {
+  void probeReplyWithAnotherStoreIdIsIgnored() {
     port = () -> vitals(ID + 1, Disk.OK);
     heartbeats = false;
     assertThat(run(6)).containsExactly(StoreCondition.UNKNOWN, StoreCondition.DOWN);
@@ -202,7 +202,7 @@ class StoreWatchTest {
 
   @ParameterizedTest
   @ValueSource(longs = {-7_200, -20, 0, 7_200})
-  void aClockThatIsFarFromPdsIsAFinding(long aheadSeconds) {
+  void largeClockSkewRaisesFinding(long aheadSeconds) {
     long nowSeconds = 1_700_000_000;
     StoreStats.Builder stats = StoreStats.newBuilder().setStoreId(ID);
     stats.setCapacity(1L << 40).setAvailable(1L << 40);
@@ -223,7 +223,7 @@ class StoreWatchTest {
   }
 
   @Test
-  void theStoreJudgesItsOwnDisk() {
+  void conditionFollowsDiskStateInVitals() {
     run(10);
     port = () -> vitals(ID, Disk.SLOW);
     run(4);
@@ -237,7 +237,7 @@ class StoreWatchTest {
   }
 
   @Test
-  void vitalsWithoutAVerdictAreStillRead() {
+  void vitalsWithoutDiskStateAreStillRead() {
     String json =
         new String(vitals(ID, Disk.OK).join().body(), UTF_8).replaceFirst("\"disk\":\"\\w+\",", "");
     port = () -> CompletableFuture.completedFuture(new Reply(200, json.getBytes(UTF_8)));

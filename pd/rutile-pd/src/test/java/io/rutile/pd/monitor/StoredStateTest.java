@@ -43,7 +43,7 @@ class StoredStateTest {
   }
 
   @Test
-  void gcStallsAnHourAfterTheFirstWriteThatItHasNotFollowed() {
+  void reportsStalledGcWhenSafePointDoesNotFollowWrites() {
     Baseline written =
         Baseline.NONE.next(List.of(), 0, true, NOW - 3 * HOUR).next(List.of(), 0, true, NOW);
     Finding finding = gcFinding(written.garbageSinceMillis()).orElseThrow();
@@ -56,7 +56,7 @@ class StoredStateTest {
   }
 
   @Test
-  void anOldHoldCountsOnlyOnceGcRunsIntoIt() {
+  void oldBarrierIsReportedOnlyOnceItBlocksGc() {
     gc.updateGcSafePoint(GcScope.UNIFIED, hoursAgo(72));
     gc.setBarrier(GcScope.UNIFIED, "ticdc", hoursAgo(5), 3_600);
     assertThat(gcFinding(0)).as("within a long retention").isEmpty();

@@ -87,7 +87,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aStuckRegionWithAQuorumIsReplacedAfterItsGraceAndOnceAllItsPeersHaveStopped() {
+  void stuckRegionIsReplacedAfterGracePeriodOnceAllPeersHaveStopped() {
     Region region = voters(10, "", "", 3, 1, 2, 3);
     peer(one, region);
     peer(two, region);
@@ -115,7 +115,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aRegionWhoseQuorumLagsInALostRangeGetsTimeAndThenStops() {
+  void regionWhoseQuorumLagsInLostRangeIsRecoverableButStranded() {
     peer(one, voters(10, "", "", 3, 1, 2, 3));
     peer(two, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
 
@@ -143,7 +143,7 @@ class RangeRecoveryTest {
    * If a recovery ends after it has stopped a stuck region, that region stays in PD's region map.
    */
   @Test
-  void theStoppedVotersOfARegionDoNotVouchForEachOther() {
+  void remnantsAreNotReleasedWhenAllVotersAreStopped() {
     Region region = voters(10, "", "", 4, 2, 3, 4);
     ClusterImage image = imageWith(RegionInfo.ofMeta(region, region.getPeers(0)));
 
@@ -175,7 +175,7 @@ class RangeRecoveryTest {
 
   /** A recovered region may have been created on corrupt data, detected or not. */
   @Test
-  void aRemnantStaysUntilItsRecoveredRegionIsReplicatedAndSound() {
+  void remnantIsKeptUntilRecoveredRegionIsReplicatedAndIntact() {
     Region alone = voters(10, "", "", 1004, 2);
     Region region = voters(10, "", "", 1004, 2, 3);
     RegionInfo replicated = RegionInfo.ofMeta(region, region.getPeers(0));
@@ -191,7 +191,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aQuarantinedCopyLosesToAnOlderOneOnlyWhereItIsUnreadable() {
+  void olderCopyReplacesQuarantinedOneOnlyInCorruptRanges() {
     remnant(one, voters(10, "", "", 5));
     remnant(two, voters(8, "", "g", 3));
     remnant(two, voters(9, "g", "m", 3));
@@ -233,7 +233,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aRegionThatLosesItsLeaderWhileAMemberLagsGetsItsFullGrace() {
+  void regionThatLosesLeaderWhilePeerLagsGetsFullGracePeriod() {
     Region region = voters(10, "m", "", 4, 1, 2, 5);
     StoreReport.Builder five = StoreReport.newBuilder();
     peer(one, voters(10, "", "", 3, 1, 2, 5));
@@ -269,7 +269,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void uninitializedPeersStopFirstUnlessTheirRegionWorks() {
+  void uninitializedPeersAreTombstonedFirstUnlessTheirRegionIsServing() {
     remnant(one, voters(10, "", "m", 3));
     peer(one, voters(11, "m", "", 3, 1)).setIsServing(true);
     two.getRangesBuilder().addUninitialized(10).addUninitialized(11);
@@ -282,7 +282,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aRegionWhoseQuorumNeedsASnapshotDoesNotWork() {
+  void regionWhoseQuorumNeedsASnapshotCountsAsAGap() {
     Region region = voters(10, "", "", 3, 1, 2, 3);
     peer(one, region).setIsServing(true).addPendingPeers(region.getPeers(1).getId());
     peer(two, region);
@@ -294,7 +294,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aRegionWithASoundQuorumLosesOnlyItsMemberInALostRange() {
+  void regionWithHealthyQuorumLosesOnlyItsPeerInLostRange() {
     Region region = voters(10, "m", "", 4, 1, 2, 5);
     peer(one, voters(10, "", "", 3, 1, 2, 5));
     StoreReport.Builder five = StoreReport.newBuilder();

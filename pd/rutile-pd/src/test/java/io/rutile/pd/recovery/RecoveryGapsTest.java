@@ -30,7 +30,7 @@ class RecoveryGapsTest {
   }
 
   @Test
-  void aGapBeginsAfterWhatALogBackupIsSureToHave() {
+  void gapBeginsAfterLogBackupCheckpoint() {
     recordAt(10);
     meta.put(
         "/tidb/br-stream/info/t",

@@ -28,7 +28,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void survivorsWithTheBestLogLeadAndDemoteTheLost() {
+  void survivorWithBestLogIsForcedLeaderAndDemotesFailedVoters() {
     cluster.addLive(1, 2);
     cluster.addLost(3, 4, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3, 4, 5));
@@ -169,7 +169,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void peersOfReplacedRegionsAreRemovedUnlessTheyCanLeaveByThemselves() {
+  void stalePeersAreTombstonedOnlyIfTheirRegionHasNoQuorum() {
     cluster.addLive(1, 2, 4);
     cluster.addLost(3, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 9, 1, 2, 4));
@@ -182,7 +182,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aStalePeerWithTheLastCopyOfARangeIsLeftToTheOperator() {
+  void recoveryFailsRatherThanRemoveStalePeerWithLastCopyOfRange() {
     cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 3, 4));
@@ -200,7 +200,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aVoterThatHasMovedAwayIsGivenUpForItsRegionOnly() {
+  void liveStoreMissingAVoterCountsAsFailedOnlyForThatRegion() {
     cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(1, SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3));
@@ -226,7 +226,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aVoterThatASplitMayStillCreateIsNotGivenUp() {
+  void voterThatASplitMayStillCreateIsNotTreatedAsFailed() {
     cluster.addLive(1, 2);
     cluster.addLost(3);
     cluster.place(2, SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3));
@@ -261,7 +261,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void detectsTheLostStoresByItself() {
+  void autoDetectFindsFailedStores() {
     cluster.addLive(1);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 7, 8));
     cluster.recovery.begin(Set.of(), 600, true);
@@ -273,7 +273,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void nothingIsDoneWhileAStoreIsSilentAndAPlanIsRepeated() {
+  void waitsForAllReportsAndResendsUnansweredPlan() {
     cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 3, 4));
@@ -381,7 +381,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void onlyReplicasThatAgreeShareTheirRegion() {
+  void reportsShareRegionObjectOnlyIfEqual() {
     StoreReport.Builder sent = StoreReport.newBuilder().setStep(1);
     for (String end : List.of("m", "m", "z")) {
       sent.addPeerReportsBuilder()
@@ -395,7 +395,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void autoDetectGivesUpStoresThatAreDownAndRefusesWhileOneIsOnlyDisconnected() {
+  void autoDetectRemovesDownStoresButRefusesWhileOneIsOnlyDisconnected() {
     cluster.addLost(2, 3);
     assertThatThrownBy(() -> cluster.recovery.begin(Set.of(), 600, true))
         .hasMessageContaining("store 2 is disconnected");

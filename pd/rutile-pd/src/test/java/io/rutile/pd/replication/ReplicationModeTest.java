@@ -178,7 +178,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void everyRegionHasToCatchUpBeforeItIsSyncAgain() {
+  void returnsToSyncOnlyAfterEveryRegionHasCaughtUp() {
     toAsync();
     pass(10, 1, 2, 3);
     assertThat(state()).as("not before wait-recover-timeout").isEqualTo(DRAutoSyncState.ASYNC);
@@ -222,7 +222,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void isNotSyncFromTheCorruptionOfASitesLastVoterUntilItIsReplaced() {
+  void leavesSyncWhileASiteHasNoIntactVoter() {
     toSync();
     stats[1].addDamagedRegionsId(7);
     pass(1, 1, 2, 3);
@@ -250,7 +250,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void aVoterThatIsDownIsNotItsSitesIntactCopy() {
+  void downVoterDoesNotCountAsIntactCopyOfItsSite() {
     toSync();
     pass(61, 1, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
@@ -268,7 +268,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void withoutAMajorityNothingIsChanged() {
+  void staysInSyncWhenMajorityIsLost() {
     toSync();
     pass(61, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
@@ -304,7 +304,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void turningItOnCatchesUpFirst() {
+  void enablingDrAutoSyncStartsInSyncRecover() {
     saved = null;
     mode = open(ReplicationModeConfig.DEFAULT);
     assertThat(mode.status().hasDrAutoSync()).isFalse();

@@ -31,7 +31,7 @@ class ClusterLifecycleMutantTest {
   private static final String REPORTER = "io.rutile.store.pd.RegionReporter";
 
   @Test
-  void fifteenReplicasAMinute() {
+  void detectsFixedStoreLimit() {
     assertNoticed(
         "(?s).*REMOVAL_TIME.*",
         new Mutant(
@@ -42,7 +42,7 @@ class ClusterLifecycleMutantTest {
   }
 
   @Test
-  void evictionToTheFirstVoterOnly() {
+  void detectsEvictionThatTriesOnlyTheFirstVoter() {
     assertNoticed(
         "(?s).*full disk: (STALLS|waited .* until the leaders have left).*",
         new Mutant(
@@ -60,7 +60,7 @@ class ClusterLifecycleMutantTest {
   }
 
   @Test
-  void aFirstReportThatBeginsIn1970() {
+  void detectsFirstReportIntervalStartingIn1970() {
     assertNoticed(
         "(?s).*UNSEEN_LOAD.*",
         new Mutant(
@@ -84,7 +84,7 @@ class ClusterLifecycleMutantTest {
   }
 
   @Test
-  void anEmptyRegionReportsNoSize() {
+  void detectsEmptyRegionReportingNoSize() {
     assertNoticed(
         "(?s).*EMPTY_REGIONS.*",
         new Mutant(

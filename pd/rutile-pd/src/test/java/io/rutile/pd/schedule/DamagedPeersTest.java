@@ -25,7 +25,7 @@ class DamagedPeersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void oneSpareStoreRepairsTwoStoresWithoutGivingUpAVoter(boolean rules) {
+  void oneSpareStoreRepairsTwoStoresWithoutReducingVoterCount(boolean rules) {
     start(4, rules);
     damage(1, 1, 2, 3);
     damage(2, 1, 2, 3);
@@ -37,7 +37,7 @@ class DamagedPeersTest {
   }
 
   @Test
-  void aStoreKeepsAllItsReplicasWhileOneCannotLeave() {
+  void noReplicaIsRemovedFromAStoreWhileOneCannotBeRemoved() {
     start(3, true);
     var before = Map.copyOf(sim.regions);
     damage(1, 3);
@@ -278,7 +278,7 @@ class DamagedPeersTest {
    * on a store that is also low on space.
    */
   @Test
-  void aSwapBetweenRulesIsNoPromiseOfANewPeer() {
+  void replicasAreKeptIfSwapBetweenRulesWouldNotAllowANewPeer() {
     start(3, true);
     sim.rules = SimRules.votersAndOneInZone(2, RuleRole.VOTER, "a");
     sim.addStore(4, "zone", "b");
@@ -352,7 +352,7 @@ class DamagedPeersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void theLastVoterOfADataCenterIsKeptUntilTheOperatorGivesItUp(boolean rules) {
+  void lastVoterOfDataCenterIsKeptUntilRemovalIsForced(boolean rules) {
     startTwoSites(rules, "east", "west", "east");
     assertKept();
     assertThat(force(2)).isNull();
@@ -372,7 +372,7 @@ class DamagedPeersTest {
   }
 
   @Test
-  void aRebuildingStoreDoesNotWaitForASpareThatAsyncCutsOff() {
+  void rebuildingStoreIsDemotedWithoutWaitingForSpareInItsSite() {
     startTwoSites(true, "east", "west", "east", "west");
     sim.rebuilding.add(2L);
     damage(2, 1);
@@ -383,7 +383,7 @@ class DamagedPeersTest {
   }
 
   @Test
-  void aRebuildingStoreIsNoPartOfTheQuorumForAForcedRemoval() {
+  void rebuildingStoreDoesNotCountTowardsQuorumForForcedRemoval() {
     start(3, true);
     damage(1, 1, 2, 3);
     damage(2, 1, 2, 3);

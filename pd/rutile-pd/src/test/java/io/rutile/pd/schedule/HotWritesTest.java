@@ -39,7 +39,7 @@ class HotWritesTest {
 
   /** Store 1 has 14 of the 20 hot replicas of its zone, and the cluster's mean is 15. */
   @Test
-  void aStoreBelowTheClustersMeanShedsLoadAtItsStoreLimit() {
+  void zoneIsBalancedWithinStoreLimitEvenBelowClusterMean() {
     sim.limitNewPeers(4, 15);
     for (long region = 7; region <= 26; region++) {
       write(region, 20, 20);

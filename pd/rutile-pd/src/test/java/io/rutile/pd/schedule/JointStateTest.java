@@ -72,7 +72,7 @@ class JointStateTest {
   }
 
   @Test
-  void leavesItWhileReplicaSchedulingIsPaused() {
+  void leavesJointStateWhileReplicaSchedulingIsPaused() {
     enterJointState(3, List.of());
     assertThat(sim.scheduling.operators().count(OperatorKind.REPAIR)).isZero();
     sim.runSeconds(5);
@@ -80,7 +80,7 @@ class JointStateTest {
   }
 
   @Test
-  void leavesItAfterAManualLeaderTransfer() {
+  void leavesJointStateAfterAManualLeaderTransfer() {
     enterJointState(3, List.of());
     var transfer = new AdminOperators.TransferLeader(1, 2);
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), transfer)).isNull();

@@ -55,7 +55,7 @@ class MergeOrdersTest {
   }
 
   @Test
-  void bothHalvesEndTogether() {
+  void cancellingEitherOperatorCancelsBoth() {
     for (long region : List.of(1L, 2L)) {
       assertThat(operators.cancel(region, "a test", sim.image().nowNanos())).isTrue();
       assertThat(operators.all()).isEmpty();
@@ -64,7 +64,7 @@ class MergeOrdersTest {
   }
 
   @Test
-  void theSameMergeAgainReplacesBoth() {
+  void repeatedMergeReplacesBothOperators() {
     assertThat(operators.add(sim.image(), merge())).isNull();
     assertThat(operators.all()).hasSize(2);
   }

@@ -62,7 +62,7 @@ class PartialReportsTest {
   }
 
   @Test
-  void aRegionThatReportsBeforeAnyStoreIsNotTheWholeMap() {
+  void earlyRegionHeartbeatDoesNotStartScheduling() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, 1);
     for (long store = 1; store <= 5; store++) {
       sim.addStore(store);
@@ -135,7 +135,7 @@ class PartialReportsTest {
   }
 
   @Test
-  void aMergeDoesNotPassOnTheSizeFromBeforeARestart() {
+  void mergeDoesNotUseRegionSizeFromBeforeRestart() {
     PdSim sim = cluster(QUICK_MERGES, 2, 1, 2, 3);
     sim.regionMib = 0;
     sim.delivery =

@@ -148,7 +148,7 @@ class PdSimCasesTest {
   }
 
   @Test
-  void noiseInAnEvenLoadMovesAlmostNothing() {
+  void noisyEvenLoadCausesAlmostNoScheduling() {
     PdSim sim = underEvenLoad(4, 120);
 
     sim.runSeconds(1800);
@@ -435,7 +435,7 @@ class PdSimCasesTest {
 
   /** Every region's load is near the hot threshold, so the set of hot regions keeps changing. */
   @Test
-  void noiseInAnEvenLoadMovesNoReplica() {
+  void noisyEvenLoadDoesNotMoveReplicas() {
     PdSim sim = sim(4, Map.of(), Map.of());
     sim.spreadRegions(48, 3, stores(1, 4));
     SplittableRandom random = new SplittableRandom(SEED);

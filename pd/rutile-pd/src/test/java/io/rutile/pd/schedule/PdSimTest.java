@@ -44,7 +44,7 @@ class PdSimTest {
   }
 
   @Test
-  void aLoneStoreIsLeftAlone() {
+  void singleStoreClusterIsNotScheduled() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     sim.addStore(1);
     sim.addRegions(3, 1, 1);
@@ -124,7 +124,7 @@ class PdSimTest {
   }
 
   @Test
-  void keepsADamagedPeerUntilASoundMajorityCanSpareIt() {
+  void keepsDamagedPeerUntilAMajorityIsIntact() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 3; id++) {
       sim.addStore(id);
@@ -241,7 +241,7 @@ class PdSimTest {
   }
 
   @Test
-  void mergesTheManyRegionsOfADroppedTableWithoutALostOrder() {
+  void mergesRegionsOfDroppedTableWithoutRejectedMerges() {
     PdSim sim =
         new PdSim(
             config(

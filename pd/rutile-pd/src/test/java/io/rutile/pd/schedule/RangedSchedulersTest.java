@@ -112,7 +112,7 @@ class RangedSchedulersTest {
   }
 
   @Test
-  void balanceOfOneRangeTouchesNoOther() {
+  void leaderBalancingStaysWithinItsRange() {
     start(3);
     sim.scheduling.install(
         SchedulerFactory.create("balance-leader-scheduler", SchedulerFactory.ranged(range())));
@@ -194,7 +194,7 @@ class RangedSchedulersTest {
   }
 
   @Test
-  void boundsAreKept() {
+  void keyRangesPreserveTheirBounds() {
     assertThat(KeyRanges.of(Bytes.EMPTY, Bytes.EMPTY)).isEqualTo(KeyRanges.ALL);
     assertThat(range().toJson())
         .containsExactly(

@@ -30,7 +30,7 @@ class RebalanceForecastTest {
   }
 
   @Test
-  void aNewStoreIsDoneAtItsShareOfTheZone() {
+  void newStoreFinishesPreparingAtItsShareOfTheZone() {
     sim.update(
         4,
         store ->

@@ -92,7 +92,7 @@ class StoreConstraintsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aLoneReplicaMovesToAStoreThatMayLead(boolean rules) {
+  void singleReplicaMovesToAStoreThatAcceptsLeaders(boolean rules) {
     start(3, Map.of(), Map.of("max-replicas", 1, "enable-placement-rules", rules));
     sim.addRegions(4, 1, 1);
     sim.addRegions(4, 5, 3);
@@ -104,7 +104,7 @@ class StoreConstraintsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aRemovalThatNoStoreHasRoomForNamesTheObstacle(boolean rules) {
+  void removalBlockedByLowSpaceReportsTheReason(boolean rules) {
     start(4, Map.of(), Map.of("enable-placement-rules", rules));
     sim.freeBytes = id -> (id == 4 ? 7L : 900L) << 30;
     sim.addRegions(2, 1, 1, 2, 3);
@@ -192,7 +192,7 @@ class StoreConstraintsTest {
   }
 
   @Test
-  void aFailoverMovesNothingWhileOneStoreIsSlowToReportItsRegions() {
+  void noSchedulingAfterFailoverWhileOneStoreIsSlowToReportRegions() {
     sim = new PdSim(PdConfig.DEFAULT, FirstSeed.get());
     sim.ticksPerSecond = 2;
     sim.scheduling.install(

@@ -156,7 +156,7 @@ class StoreStatesTest {
 
   /** The next PD leader keeps evicting the store that was found to be slow. */
   @Test
-  void aSlowStoreIsRemembered() {
+  void slowStoreEvictionSurvivesPdLeaderChange() {
     String name = "evict-slow-store-scheduler";
     sim.scheduling.install(SchedulerFactory.create(name, Map.of()));
     sim.slowScores.put(3L, 100L);

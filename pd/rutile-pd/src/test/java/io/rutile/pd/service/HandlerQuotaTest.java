@@ -19,7 +19,7 @@ class HandlerQuotaTest {
   private final HandlerQuota handlers = new HandlerQuota(new MemoryQuota(4 << 20));
 
   @Test
-  void aWatchLeavesFewEventsInTheTransport() {
+  void watchStreamUsesSmallOnReadyThreshold() {
     List<Integer> thresholds = new ArrayList<>();
     handlers.interceptCall(
         new SimpleForwardingServerCall<QueryRegionRequest, QueryRegionResponse>(new UnreadCall()) {

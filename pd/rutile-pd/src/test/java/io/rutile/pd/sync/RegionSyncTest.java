@@ -100,7 +100,7 @@ class RegionSyncTest {
   }
 
   @Test
-  void aFormerLeaderKeepsItsMapAgainstAStaleOne() {
+  void staleSyncDoesNotOverwriteFormerLeadersRegions() {
     RegionImage newer = RegionImage.EMPTY.put(region(1, 0, 5, 2, 0)).put(region(2, 5, 9, 2, 1));
     RegionReplica member = new RegionReplica(new NoRegionStorage());
     member.release(newer);

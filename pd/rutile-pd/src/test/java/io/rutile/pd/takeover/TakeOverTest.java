@@ -278,7 +278,7 @@ class TakeOverTest {
   }
 
   @Test
-  void stateIsReadInPagesAsFarAsTheHeapHoldsIt() {
+  void stateIsReadInPagesUpToTheHeapLimit() {
     for (int i = 0; i < 17; i++) {
       put("/large/" + i, "v".repeat(1 << 20));
     }

@@ -100,7 +100,7 @@ class TranslationTest {
   }
 
   @Test
-  void aSchedulerKeepsTheSettingsThatExistHere() {
+  void schedulerKeepsOnlySupportedSettings() {
     String name = "balance-hot-region-scheduler";
     MetaKv meta =
         translated(

@@ -89,7 +89,7 @@ class TimestampOracleTest {
   }
 
   @Test
-  void knowsTheAgeOfTheWindowThatItStartsFrom() {
+  void computesDowntimeFromTheSavedWindow() {
     TimestampOracle first = oracle();
     first.start(1);
     assertThat(first.downtimeMillis()).isZero();

@@ -160,7 +160,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void aDeleteInTheTargetWouldHideTheBackup() {
+  void restoreIsRefusedIfTargetHasADeleteRecord() {
     write(source, "del1", "v");
     Path backup = backup("del", "del");
     write(source, "del1", null);
@@ -207,7 +207,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void anIncrementNeedsABaseOfItsClusterAndRange() {
+  void incrementalBackupRequiresBaseOfSameClusterAndRange() {
     Path base = backup("base", "base");
     Path to = directory.resolve("never");
     assertFails(tryBackup(target, to, "base", "--since", base), "is from cluster");
@@ -217,7 +217,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void anIncrementWouldMissAnIngestOfOlderVersions() {
+  void incrementalBackupIsRefusedAfterIngestOfOlderVersions() {
     write(source, "ing1", "v");
     Path old = backup("ing", "ing");
     Path base = directory.resolve("ing-base");
@@ -232,7 +232,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void anIncrementWouldMissARangeDeletion() {
+  void incrementalBackupIsRefusedAfterRangeDeletion() {
     write(source, "cut1", "v");
     Path base = backup("cut", "cut");
     Path beside = backup("uncut", "uncut");
@@ -291,7 +291,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void staleProgressNeitherSkipsDataNorExcusesNewerWrites() throws IOException {
+  void staleCheckpointDoesNotSkipDataOrAllowNewerWrites() throws IOException {
     write(source, "stale1", "v");
     Path backup = backup("stale", "stale");
     leaveOldProgress(backup, meta(backup).getFilesList());
@@ -381,7 +381,7 @@ class RestoreChecksTest {
   }
 
   @Test
-  void aLogIsRefusedFromTheLocksThatARangeDeletionErased() {
+  void logRestoreIsRefusedPastStartTsOfLockErasedByRangeDeletion() {
     Path log = directory.resolve("torn-log");
     Path base = directory.resolve("torn-base");
     assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
@@ -430,7 +430,7 @@ class RestoreChecksTest {
   /** A GC safe point cannot move backwards, so this test runs last. */
   @Test
   @Order(Integer.MAX_VALUE)
-  void gcMustNotHavePassedWhatIsNeeded() {
+  void incrementalBackupAndRestoreAreRefusedBelowGcSafePoint() {
     write(source, "gc1", "v");
     Path full = backup("gc-full", "gc");
     write(source, "gc1", null);

@@ -147,7 +147,7 @@ class KvCommandTest {
   }
 
   @Test
-  void readsThePast() {
+  void readsAtAnEarlierTimestamp() {
     try (Rutile db = Rutile.connect(cluster.endpoint())) {
       kv("put past old");
       long before = db.timestamp();

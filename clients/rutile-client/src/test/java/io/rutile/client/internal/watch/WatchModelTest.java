@@ -98,7 +98,7 @@ class WatchModelTest {
   }
 
   @Test
-  void aConsumerThatStopsIsUnsubscribedAndHoldsUpNoOther() {
+  void stalledConsumerIsUnsubscribedAndDoesNotBlockOthers() {
     start(1, 10 * CHANGE_BYTES);
     Reader stopped = new Reader(0, ModelCluster.KEYS, 0);
     Reader running = new Reader(0, ModelCluster.KEYS, 0);
@@ -131,7 +131,7 @@ class WatchModelTest {
   }
 
   @Test
-  void aWatchThatGcOvertakesFailsWithoutSkippingAnything() {
+  void watchOvertakenByGcFailsWithoutSkippingChanges() {
     start(2, 10 * CHANGE_BYTES);
     Reader slow = new Reader(0, ModelCluster.KEYS, 0);
     readers.add(slow);

@@ -22,7 +22,7 @@ class SstCatalogTest {
   @TempDir Path directory;
 
   @Test
-  void aListingInPagesHasEveryFileOnce() throws RocksDBException {
+  void pagedListingReturnsEveryFileOnce() throws RocksDBException {
     RocksLibrary.load();
     try (var filePerKey = new SstPartitionerFixedPrefixFactory(Long.BYTES);
         Options options =

@@ -38,7 +38,7 @@ class HotBucketsTest {
   }
 
   @Test
-  void aDegreeFollowsTheReports() {
+  void hotDegreeRisesAndFallsWithReports() {
     report(1, "-m-", "x.");
     report(1, "-m-", "x.");
     assertThat(degrees(1)).isEqualTo("-m2 m--2");
@@ -49,7 +49,7 @@ class HotBucketsTest {
   }
 
   @Test
-  void aDegreeHasBounds() {
+  void hotDegreeIsBounded() {
     for (int i = 0; i < 30; i++) {
       report(1, "am-", "x.");
     }

@@ -11,7 +11,7 @@ class HotPeersTest {
   private final HotPeers hot = new HotPeers();
 
   @Test
-  void anEvenLoadIsBoundedAndLeavesRoomForAHotspot() {
+  void cacheStaysBoundedUnderEvenLoadAndStillAdmitsHotSpot() {
     long regions = HotPeers.REGIONS_MAX + 100;
     for (int round = 0; round < 2; round++) {
       for (long id = 1; id <= regions; id++) {

@@ -104,7 +104,7 @@ class RegionFitterTest {
   }
 
   @Test
-  void prefersRolesThatFitAndNamesThoseThatDoNot() {
+  void prefersMatchingRolesAndReportsMismatches() {
     List<PlacementRule> rules = List.of(rule("v", "voter", 2), rule("l", "learner", 1));
 
     RegionFit fit = fit(rules, 2, "1l", "2", "3");
