@@ -135,7 +135,7 @@ final class SegmentDirectory {
       if (ids.isEmpty()) {
         Files.delete(
             file); // A new log reuses the old log's segment IDs, so the file's stale frames would
-                   // look valid.
+        // look valid.
       } else {
         keepOrDelete(file);
       }

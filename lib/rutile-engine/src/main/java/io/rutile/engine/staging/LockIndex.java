@@ -67,7 +67,7 @@ final class LockIndex {
             update(now ->
                 now.during(
                     batch)); // List the keys again: another lane may have folded them into an
-                             // unknown range meanwhile.
+            // unknown range meanwhile.
             throw e;
           }
           update(now -> now.after(batch, _ -> true));

@@ -183,9 +183,8 @@ final class StoredLocks {
     byte[] to = end;
     SortedTree.Node<Unknown> before = unknown.atOrBefore(start);
     if (unknown.size()
-        > maxKeys
-            / FOLDED_SHARE) { // There are too many unknown ranges, so merge this one with a
-                              // neighbor.
+        > maxKeys / FOLDED_SHARE) { // There are too many unknown ranges, so merge this one with a
+      // neighbor.
       from = before == null ? from : before.key;
       to = before == null ? largerEnd(to, Objects.requireNonNull(unknown.first()).value.end) : to;
     } else if (before != null && rangeAt(start) != null) {

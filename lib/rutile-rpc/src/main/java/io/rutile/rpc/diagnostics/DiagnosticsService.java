@@ -59,7 +59,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   public void searchLog(SearchLogRequest request, StreamObserver<SearchLogResponse> observer) {
     if (request.getSerializedSize()
         > REQUEST_BYTES_MAX) { // The limit is low because a compiled pattern takes far more memory
-                               // than its text.
+      // than its text.
       observer.onError(
           Status.INVALID_ARGUMENT
               .withDescription("the log search patterns exceed 16 KB")

@@ -57,17 +57,17 @@ class ReleasedGoClientTest {
       cluster.await("three replicas", () -> connections.replicated(STORES));
       Rounds rounds = new Rounds(cluster, connections, List.of(batch, unary));
 
-      assertThat(rounds.run("healthy", LONG_TIMEOUT, _ -> {}))
-          .containsOnly(Outcome.COMMITTED);
+      assertThat(rounds.run("healthy", LONG_TIMEOUT, _ -> {})).containsOnly(Outcome.COMMITTED);
       // The followers get the entries, which commit after the clients have given up.
       assertThat(
               rounds.run(
-                  "no-quorum", SHORT_TIMEOUT, leader -> stall(cluster, (from, _) -> from != leader)))
+                  "no-quorum",
+                  SHORT_TIMEOUT,
+                  leader -> stall(cluster, (from, _) -> from != leader)))
           .contains(Outcome.UNDETERMINED);
       // The followers get the entries and elect a leader, to which the clients resend them.
       assertThat(
-              rounds.run(
-                  "deaf", LONG_TIMEOUT, leader -> stall(cluster, (_, to) -> to == leader)))
+              rounds.run("deaf", LONG_TIMEOUT, leader -> stall(cluster, (_, to) -> to == leader)))
           .contains(Outcome.COMMITTED)
           .doesNotContain(Outcome.UNDETERMINED);
       assertThat(rounds.run("killed", LONG_TIMEOUT, cluster::kill))

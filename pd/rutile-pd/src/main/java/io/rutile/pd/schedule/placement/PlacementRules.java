@@ -117,7 +117,7 @@ public final class PlacementRules {
       if (putBytes
           > Share.REQUESTS.bytes()
               / 4) { // The rules can be far larger than the request, because a bundle's group ID is
-                     // repeated in every rule.
+        // repeated in every rule.
         throw PlacementException.content("the rules are too large for one request");
       }
       writes.addSuccess(put);
