@@ -70,8 +70,8 @@ public final class Bulk {
   }
 
   /**
-   * Reports how many entries are done, every few thousand and on the calling thread. If {@code
-   * listener} throws, the operation stops.
+   * Reports the number of completed entries to {@code listener}, on the calling thread, after every
+   * few thousand entries. If the listener throws, the operation stops.
    */
   public Bulk withProgress(LongConsumer listener) {
     return new Bulk(db, raw, listener, timestamp, checkpoint);
@@ -100,10 +100,10 @@ public final class Bulk {
 
   /**
    * Writes one snapshot of a range to a file, which is created or replaced only once the export is
-   * complete. It holds back GC meanwhile, if the client has the right to.
+   * complete. The export holds back GC while it runs, if the client has permission to do so.
    *
    * @throws SnapshotTooOldException if GC has passed the snapshot
-   * @throws IllegalArgumentException if the checkpoint is not one of this export
+   * @throws IllegalArgumentException if the checkpoint belongs to a different export
    */
   public Export exportTo(Path file, Range range) throws IOException {
     return new Exporter(this, range).toFile(file);
@@ -126,9 +126,9 @@ public final class Bulk {
    * the last one for a key wins. Empty lines, CRLF and a UTF-8 or UTF-16 byte order mark are
    * accepted. The stream stays open.
    *
-   * @return the number of entries, with those of the runs that it resumes
+   * @return the number of entries, including those written by earlier runs of a resumed import
    * @throws ImportException if a line is bad, or reading or writing fails midway
-   * @throws IllegalArgumentException if the checkpoint is not one of this input and destination
+   * @throws IllegalArgumentException if the checkpoint belongs to a different input or destination
    */
   public long importFrom(InputStream in) throws IOException {
     return new Importer(this, in).run();
@@ -162,7 +162,9 @@ public final class Bulk {
     }
   }
 
-  /** The checkpoint of a job on this client's keys, if one is wanted. */
+  /**
+   * Returns the checkpoint for a job on this client's keys, or empty if no checkpoint file is set.
+   */
   Optional<Checkpoint> checkpoint(String job) {
     Router router = db.router();
     String keys =

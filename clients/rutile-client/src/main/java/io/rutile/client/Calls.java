@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * completion off the I/O threads, and translates their results and failures.
  */
 record Calls(Executor executor) {
-  /** For the client's own steps: a caller that waits for them may be occupying the executor. */
+  /**
+   * For the client's internal steps. They bypass the executor, because a caller that is waiting for
+   * them may be occupying its thread.
+   */
   static final Calls DIRECT = new Calls(Runnable::run);
 
   static <T> T await(CompletableFuture<T> read) {
@@ -143,7 +146,8 @@ record Calls(Executor executor) {
   }
 
   /**
-   * Checks a duration that the application has passed, and caps it at what nanoseconds can count.
+   * Validates a duration passed by the application, and caps it so that it fits a long in
+   * nanoseconds.
    */
   static Duration positive(String name, Duration duration) {
     if (duration.isNegative() || duration.isZero()) {

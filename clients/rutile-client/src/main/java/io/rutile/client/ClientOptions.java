@@ -22,7 +22,8 @@ public final class ClientOptions {
           null,
           Duration.ofSeconds(10),
           Duration.ofSeconds(20),
-          // If passed the pool itself, Java 17 starts a thread for each future on a small machine.
+          // Given the pool itself, CompletableFuture in Java 17 starts a thread per task on a small
+          // machine.
           ForkJoinPool.commonPool()::execute,
           Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
           new TransactionListener() {});

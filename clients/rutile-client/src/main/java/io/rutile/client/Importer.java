@@ -15,17 +15,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One import. It parses a {@link WriteRound} while the one before is being written, so two are in
- * memory. All lines before a bad one are written before it is reported. Owned by the calling
- * thread.
+ * One import. It parses the next {@link WriteRound} while the previous one is being written, so two
+ * rounds are in memory. All lines before a bad line are written before the error is reported. Owned
+ * by the calling thread.
  */
 final class Importer {
   /**
-   * Consecutive lines.
+   * A run of consecutive input lines.
    *
-   * @param numbers the line of each entry
-   * @param end the state once they are written
-   * @param failure why the line after them cannot be read
+   * @param numbers the line number of each entry
+   * @param end the checkpoint state after these lines are written
+   * @param failure why the next line could not be read
    */
   private record Lines(
       WriteRound round, List<Long> numbers, Checkpoint.State end, @Nullable Exception failure) {}
@@ -65,7 +65,7 @@ final class Importer {
     return entriesWritten;
   }
 
-  /** Skips the lines that are written, and proves that the checkpoint can be saved. */
+  /** Skips the lines that were already imported, and verifies that the checkpoint can be saved. */
   private void resume(Checkpoint saved) throws IOException {
     Checkpoint.State state = saved.load().orElse(position());
     String line;
@@ -123,7 +123,10 @@ final class Importer {
     bulk.progress.accept(entriesWritten);
   }
 
-  /** Waits for the write of some entries. If it is refused, bisects them to find the line. */
+  /**
+   * Waits for a range of entries to be written. If the write is rejected, bisects the range to find
+   * the offending line.
+   */
   private void await(Lines lines, int from, int to, CompletableFuture<Void> write) {
     try {
       Calls.awaitWrite(write);
@@ -143,7 +146,10 @@ final class Importer {
     }
   }
 
-  /** A raw batch that is refused after its first region is undetermined, with that cause. */
+  /**
+   * If a raw batch is rejected after its first region was written, the failure is undetermined and
+   * the rejection is its cause.
+   */
   private static boolean isRefusal(RutileClientException e) {
     return e instanceof RejectedException
         || e instanceof PermissionDeniedException

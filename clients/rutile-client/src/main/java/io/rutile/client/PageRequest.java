@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Turns a page token into a scan, and that scan's entries into a {@link Page}. Immutable.
  *
  * <p>A token is a direction, a boundary key and their CRC-32, in URL-safe Base64. The checksum only
- * catches accidents. Safety comes from the boundary being able to narrow the range and nothing
- * else.
+ * detects accidental corruption. A forged token is harmless, because the boundary can only narrow
+ * the scan's range.
  */
 final class PageRequest {
   /** The page starts at the boundary. */

@@ -42,7 +42,8 @@ public final class Rutile implements AutoCloseable {
   private static final long CLOCK_TIME_MIN = 1_000_000_000;
 
   /**
-   * Unix times are also smaller than a current timestamp by this factor, unlike any real timestamp.
+   * A Unix time is also smaller than the current timestamp by at least this factor, which no real
+   * timestamp is.
    */
   private static final long CLOCK_TIME_FACTOR = 64;
 

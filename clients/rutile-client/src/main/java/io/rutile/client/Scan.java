@@ -77,7 +77,10 @@ public final class Scan implements Iterable<KeyValue> {
     return new Scan(calls, source, changed);
   }
 
-  /** This scan with each entry replaced by what {@code mapper} yields, if anything. */
+  /**
+   * Returns this scan with each entry replaced by the result of {@code mapper}, or dropped if the
+   * result is empty.
+   */
   Scan mapped(Function<Entry, Optional<Entry>> mapper) {
     return new Scan(calls, outer -> new MappedCursor(source, outer, mapper), spec);
   }
@@ -178,7 +181,9 @@ public final class Scan implements Iterable<KeyValue> {
     private int position;
     private boolean ended;
 
-    /** Outlives a wait that was interrupted, so that its page is not skipped. */
+    /**
+     * The pending fetch. It is kept when a wait is interrupted, so that its page is not skipped.
+     */
     private @Nullable CompletableFuture<List<Entry>> fetch;
 
     PageIterator(Cursor cursor) {

@@ -69,7 +69,10 @@ public final class Sequence {
     return block.thenApply(last -> last - fromEnd);
   }
 
-  /** A doubtful reservation is only a gap. Its token would be mistaken for the caller's own. */
+  /**
+   * An undetermined reservation at worst leaves a gap in the IDs. It is reported as unavailable,
+   * because the caller could mistake its commit token for that of the caller's own transaction.
+   */
   private CompletableFuture<Long> reserve() {
     return reserveBlock
         .get()

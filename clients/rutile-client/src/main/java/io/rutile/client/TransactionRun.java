@@ -14,8 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@link Rutile#run}. It starts a new attempt after a conflict, and after a commit in
- * doubt that turns out not to have happened. Its attempts follow one another, on any thread.
+ * One call of {@link Rutile#run}. It starts a new attempt after a conflict, and after an
+ * undetermined commit that turns out not to have happened. Attempts run sequentially, on any
+ * thread.
  */
 final class TransactionRun {
   private final Txns txns;
@@ -116,7 +117,10 @@ final class TransactionRun {
         || (failure instanceof UnavailableException && current != null && current.wasLost());
   }
 
-  /** Completes when the next attempt is due, or fails with what to report instead. */
+  /**
+   * Completes when the next attempt is due. After the retry timeout, fails with the exception for
+   * the caller.
+   */
   private CompletableFuture<Void> pauseAfter(RutileClientException failure) {
     return backoff
         .pause("retry")

@@ -88,7 +88,7 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
     return new IllegalStateException("the watch is closed");
   }
 
-  /** Empty at the timeout, or once the watch is closed. */
+  /** Returns the next change, or empty if the wait times out or the watch is closed. */
   private Optional<Change> next(Supplier<ChangeBuffer.@Nullable Delivery> source, long timeoutNanos)
       throws InterruptedException {
     long startNanos = clock.monotonicNanos();

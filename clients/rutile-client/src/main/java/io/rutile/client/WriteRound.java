@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The entries that a {@link Bulk} operation has in flight at once. They are sorted and cut into
- * transactions without common keys, which run in parallel and mostly fit a one-phase commit. Rounds
- * follow one another, so a later write to a key wins. Owned by one thread.
+ * The entries that a {@link Bulk} operation has in flight at once. They are sorted and split into
+ * transactions with disjoint keys, which run in parallel and mostly qualify for one-phase commit.
+ * Rounds run sequentially, so a later write to a key wins. Owned by one thread.
  */
 final class WriteRound {
   private static final int TRANSACTION_ENTRIES = 1024;

@@ -56,8 +56,9 @@ final class CdcErrors {
   }
 
   /**
-   * The protocol has no error for this. TiCDC retries every error except a cluster id mismatch and
-   * this one, and shows this one's text to the user.
+   * The protocol has no error for a checkpoint below the GC safe point, so this uses the
+   * compatibility error. TiCDC retries every error except that one and a cluster ID mismatch, and
+   * shows the compatibility error's text to the user.
    */
   static Error checkpointCollected(long checkpointTs, long safePoint) {
     return incompatible(

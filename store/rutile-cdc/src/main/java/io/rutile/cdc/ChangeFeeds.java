@@ -303,8 +303,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * No commit at or below the timestamp can still happen in this epoch of the region, and every
-   * earlier one has been passed to {@link #onApplied}.
+   * Publishes a resolved ts. No commit at or below the timestamp can still happen in this epoch of
+   * the region, and all earlier commits have been passed to {@link #onApplied}.
    */
   public void onResolved(Region region, long timestamp) {
     for (Subscription subscription : subscriptions(region.getId())) {
@@ -320,8 +320,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * The highest resolved ts that a watch on the key was given, which may be above its region's; 0
-   * if there is none.
+   * Returns the highest resolved ts sent to a watch on the key, or 0 if there is none. It may be
+   * above the region's resolved ts.
    */
   public long watchResolvedTs(long regionId, byte[] encodedKey) {
     RegionSubscriptions region = byRegion.get(regionId);
@@ -356,9 +356,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Called before an old commit of these keys is written again. Clients would treat it as a late
-   * commit, so they are made to resubscribe from their resolved ts, at or below which they ignore
-   * it.
+   * Called before an old commit of these keys is written again. Clients would treat the rewrite as
+   * a late commit, so this makes them resubscribe from their resolved ts. They then ignore the
+   * commit, because it is at or below their checkpoint.
    */
   public void onRepeatedCommit(long regionId, KeyRange range) {
     Error error = CdcErrors.serverIsBusy("a commit was repeated; subscribe again");

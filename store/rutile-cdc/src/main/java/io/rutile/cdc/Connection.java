@@ -56,7 +56,8 @@ public final class Connection {
               .forEach(subscription ->
                   subscription.end(CdcErrors.regionNotFound(subscription.id().regionId())));
       case NOTIFY_TXN_STATUS -> {
-        // A watch holds back a commit from one region until its other regions have passed it too.
+        // A watch holds back a commit from one region until the resolved ts of its other regions
+        // has reached that commit too.
         long commitTs =
             request.getNotifyTxnStatus().getTxnStatusList().stream()
                 .mapToLong(TxnStatus::getCommitTs)
@@ -67,7 +68,10 @@ public final class Connection {
     }
   }
 
-  /** The subscriptions with the request's id, in its region or, for region 0, in any. */
+  /**
+   * Returns the subscriptions with the request's ID in the request's region, or in all regions if
+   * the region ID is 0.
+   */
   private List<Subscription> named(ChangeDataRequest request) {
     long requestId = request.getRequestId();
     long regionId = request.getRegionId();
@@ -80,7 +84,7 @@ public final class Connection {
         .toList();
   }
 
-  /** False while the client has left so many errors unread that its requests have to wait. */
+  /** False while the client has so many unread errors that its requests must wait. */
   public boolean acceptsRequests() {
     return !sink.isFullOfErrors();
   }

@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one connection, in order, until the transport takes them. Equal resolved ts of
- * several regions share a message. Safe for use by any thread.
+ * Queues the events of one connection, in order, until the transport takes them. Regions with the
+ * same resolved ts share a message. Safe for use by any thread.
  */
 final class EventSink {
   private static final int MESSAGE_REGIONS_MAX = 1024;
@@ -32,7 +32,10 @@ final class EventSink {
      */
     record Queued(@Nullable Subscription owner, Event event, long bytes) implements Entry {}
 
-    /** Advances in place until the subscription's next event is queued behind it. */
+    /**
+     * A queued resolved ts. It is updated in place until the subscription queues another event
+     * behind it.
+     */
     final class Resolved implements Entry {
       private final Subscription owner;
       private long timestamp;
@@ -115,7 +118,10 @@ final class EventSink {
     return !entries.isEmpty();
   }
 
-  /** Errors take no quota, so their number is bounded by not reading further requests. */
+  /**
+   * Errors are not charged to the quota. Their number is bounded instead by pausing the reading of
+   * requests.
+   */
   synchronized boolean isFullOfErrors() {
     return errors >= ERRORS_MAX;
   }

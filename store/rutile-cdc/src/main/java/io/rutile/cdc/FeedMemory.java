@@ -8,17 +8,18 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 
 /**
- * Enforces {@code cdc.sink-memory-quota}. Half of it holds the backlog, the applied entries that
- * have not been decoded yet, and half holds the rows that clients have not read yet.
+ * Enforces {@code cdc.sink-memory-quota}. Half of the quota is for the backlog of applied entries
+ * that have not been decoded yet, and half is for the rows that clients have not read yet.
  *
  * <p>The halves are separate because they overflow differently. Writes cannot wait for a client, so
- * a full backlog cancels subscriptions. Rows can wait: their producer pauses until a client has
- * read, which needs no memory, so nothing deadlocks.
+ * a full backlog cancels subscriptions. Rows can wait: their producer pauses until a client reads,
+ * and reading needs no memory, so there is no deadlock.
  *
- * <p>No entry or row is too large. An empty backlog accepts any entry, and a row is accepted
- * whenever the rows before it are below the limit, so usage can exceed each half by one item.
+ * <p>No entry or row is ever rejected for its size. An empty backlog accepts any entry, and a row
+ * is accepted whenever the rows before it are below the limit, so usage can exceed each half by one
+ * item.
  *
- * <p>Safe for use by any thread. Calls nothing but its executor, so any lock may be held.
+ * <p>Safe for use by any thread. It calls out only to its executor, so callers may hold any lock.
  */
 final class FeedMemory {
   /** The source of rows. A scan stops at half of a connection's share to leave room for changes. */

@@ -18,18 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes sure that an incremental scan has sent every change since its checkpoint.
+ * Verifies that an incremental scan has sent every change since its checkpoint.
  *
- * <p>No store collects beyond the safe point that PD holds, so a scan is complete if, after it has
- * finished, that safe point is still at or below its checkpoint. The store's own copy of the safe
- * point would not do: a previous leader may have seen a newer one. Scans that finish together share
- * a request to PD.
+ * <p>No store runs GC beyond the safe point in PD, so a scan is complete if that safe point is
+ * still at or below the scan's checkpoint after the scan has finished. The store's own copy of the
+ * safe point is not sufficient, because a previous leader may have seen a newer one. Scans that
+ * finish together share a request to PD.
  *
- * <p>Checkpoint 0 asks for whatever history GC has left, and needs no safe point.
+ * <p>Checkpoint 0 asks for whatever history GC has left, and needs no safe point check.
  *
- * <p>A watch is also refused if its range has a {@link LogGap} after its checkpoint. A gap that is
- * recorded too late for this check finds the watch registered, and {@link ChangeFeeds#onGap} ends
- * it. Changefeeds ignore gaps, as they do on TiKV. Safe for use by any thread.
+ * <p>A watch is also refused if its range has a {@link LogGap} after its checkpoint. If a gap is
+ * recorded too late for this check, the watch is already registered by then, and {@link
+ * ChangeFeeds#onGap} ends it. Changefeeds ignore gaps, as they do on TiKV. Safe for use by any
+ * thread.
  */
 final class HistoryCheck {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);
@@ -55,7 +56,7 @@ final class HistoryCheck {
 
   /** The error for a checkpoint that is already known to be too old, otherwise null. */
   @Nullable Error refusal(Subscription subscription, long checkpointTs) {
-    // Keyspaces have safe points of their own, and the request may name more than its region.
+    // Keyspaces have their own safe points, and the requested range may extend beyond the region.
     byte[] regionStart = subscription.region().getStartKey().toByteArray();
     byte[] regionEnd = subscription.region().getEndKey().toByteArray();
     KeyRange range = subscription.range();

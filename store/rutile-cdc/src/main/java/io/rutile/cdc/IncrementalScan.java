@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
  * committed after its checkpoint.
  *
  * <p>The scan runs as a chain of short tasks, one batch of rows each, and never blocks a thread.
- * Between tasks it may wait for the rate limiter or for its client. It then keeps its snapshot but
- * closes its cursors, which would pin flushed memtables. That exposes it to GC in compactions,
- * which {@link HistoryCheck} rules out at the end. Checkpoint 0 needs no check: it asks for the
- * history that is left, and a compaction drops only versions that a newer one hides. Owned by
- * whichever thread runs the current task.
+ * Between tasks it may wait for the rate limiter or for its client. While waiting, it keeps its
+ * snapshot but closes its cursors, which would pin flushed memtables. GC in compactions could then
+ * remove versions that the scan needs, so {@link HistoryCheck} verifies at the end that this has
+ * not happened. Checkpoint 0 needs no check: it asks for the history that is left, and a compaction
+ * drops only versions that a newer version hides. Owned by whichever thread runs the current task.
  */
 final class IncrementalScan {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);
@@ -137,7 +137,10 @@ final class IncrementalScan {
     env.history().verify(subscription, checkpointTs, subscription::onScanFinished);
   }
 
-  /** GC that overtakes a scan can look like corruption, so it is ruled out first. */
+  /**
+   * A scan that GC has overtaken can fail as if the data were corrupt, so the safe point is checked
+   * before the failure is reported.
+   */
   private void fail(RuntimeException failure) {
     batcher.discard();
     close();

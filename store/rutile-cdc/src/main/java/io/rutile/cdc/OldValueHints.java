@@ -10,7 +10,10 @@ import java.util.List;
  * time.
  */
 final class OldValueHints {
-  /** Beyond this, reading the value from the engine is cheaper. */
+  /**
+   * The maximum number of hints to search. Beyond this, reading the value from the engine is
+   * cheaper.
+   */
   private static final int STEPS_MAX = 64;
 
   private final List<ValueBefore> known;

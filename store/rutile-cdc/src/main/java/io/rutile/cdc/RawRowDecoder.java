@@ -98,7 +98,7 @@ final class RawRowDecoder implements RowDecoder {
         .build();
   }
 
-  /** Stays on a version until the next one is requested, so that its value can be read late. */
+  /** Stays on a version until the next one is requested, so that its value can be read lazily. */
   private final class Scan implements RowCursor {
     private final RegionSnapshot snapshot;
     private @Nullable InPlaceCursor cursor;
@@ -107,7 +107,7 @@ final class RawRowDecoder implements RowDecoder {
     /** The key of the current version; null before the first. */
     private byte @Nullable [] position;
 
-    /** Whether the cursor is on that version, which a new cursor is not. */
+    /** Whether the cursor is on the current version. False after the cursor has been reopened. */
     private boolean positioned;
 
     Scan(RegionSnapshot snapshot) {

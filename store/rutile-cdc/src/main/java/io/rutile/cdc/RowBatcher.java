@@ -38,7 +38,10 @@ final class RowBatcher {
     this.producer = producer;
   }
 
-  /** Adds rows. Until it reports their end, it must be called with the same cursor. */
+  /**
+   * Adds rows from the cursor. It must be called with the same cursor until it reports the end of
+   * the rows.
+   */
   Stop fill(RowCursor cursor) {
     while (rows.size() < ROWS_MAX && bytes < BYTES_MAX) {
       PendingRow row = pending != null ? pending : cursor.next();

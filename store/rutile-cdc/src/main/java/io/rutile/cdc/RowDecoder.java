@@ -6,8 +6,8 @@ import io.rutile.region.observe.AppliedBatch;
 /** Turns stored data into the rows of one subscription, for transactions or for RawKV. */
 interface RowDecoder {
   /**
-   * The rows of a snapshot that a client at its checkpoint has not seen, prewrites first. The
-   * cursor shares no state with this decoder.
+   * Returns the rows of a snapshot that the client has not seen as of its checkpoint, prewrites
+   * first. The cursor shares no state with this decoder.
    */
   RowCursor scan(RegionSnapshot snapshot);
 
@@ -17,7 +17,10 @@ interface RowDecoder {
   /** Closes the engine cursors behind {@link #decode}; later lookups see later writes. */
   default void releaseCursors() {}
 
-  /** The resolved ts of these rows, given that of the region's transactions. Any thread. */
+  /**
+   * Returns the resolved ts of these rows, given the resolved ts of the region's transactions. May
+   * be called by any thread.
+   */
   default long resolvedTs(long ofTransactions) {
     return ofTransactions;
   }

@@ -155,7 +155,10 @@ final class Subscription {
     return resolvedTs;
   }
 
-  /** Whether an application waits for each commit, unlike a changefeed, which can lag. */
+  /**
+   * Whether this is a watch. An application waits for each commit of a watch, whereas a changefeed
+   * can lag.
+   */
   boolean isWatch() {
     return connection.kind() == Connection.Kind.WATCH && decoder instanceof TxnRowDecoder;
   }
@@ -169,7 +172,7 @@ final class Subscription {
     return phase == Phase.BUFFERING || phase == Phase.CATCHING_UP || backlogBytes > 0;
   }
 
-  /** The scan is about to take its snapshot. False if the subscription has ended. */
+  /** Called before the scan takes its snapshot. Returns false if the subscription has ended. */
   synchronized boolean startBuffering() {
     if (phase == Phase.QUEUED) {
       phase = Phase.BUFFERING;
@@ -178,8 +181,8 @@ final class Subscription {
   }
 
   /**
-   * The scan's snapshot contains exactly the entries up to {@code index}. An entry is readable
-   * before observers are notified, so some of those may still arrive.
+   * Called when the scan has a snapshot that contains exactly the entries up to {@code index}. An
+   * entry is readable before observers are notified, so some of those entries may still arrive.
    */
   synchronized void onSnapshot(long index) {
     snapshotIndex = index;
@@ -188,7 +191,7 @@ final class Subscription {
     }
   }
 
-  /** The scan has sent all its prewrites. */
+  /** Called when the scan has sent all its prewrites. */
   void onPrewritesSent() {
     synchronized (this) {
       if (phase == Phase.BUFFERING) {
@@ -198,7 +201,7 @@ final class Subscription {
     scheduleIfIdle();
   }
 
-  /** The scan has sent everything. */
+  /** Called when the scan has sent everything. */
   void onScanFinished() {
     synchronized (this) {
       if (!hasEnded()) {
@@ -252,7 +255,9 @@ final class Subscription {
     return bytes;
   }
 
-  /** A commit or rollback record with this timestamp was written in the range of a watch. */
+  /**
+   * Called when a commit or rollback record with this timestamp is written in the range of a watch.
+   */
   synchronized void onLockReleased(long timestamp) {
     // Even a rollback at an old timestamp can unblock commits that the client is holding back.
     awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
@@ -272,17 +277,18 @@ final class Subscription {
     return phase == Phase.INITIALIZED && resolvedTs < awaitedTs;
   }
 
-  /** The periodic resolved ts, which any lock in the region holds back. */
+  /** Receives the region's periodic resolved ts, which any lock in the region holds back. */
   void onRegionResolved(long timestamp) {
     synchronized (this) {
       if (timestamp <= resolvedTs) {
-        awaitResolved(resolvedTs + 1, 1); // The lock may be outside the range of a watch.
+        awaitResolved(
+            resolvedTs + 1, 1); // The blocking lock may be outside the range of this watch.
       }
     }
     onResolved(decoder.resolvedTs(timestamp));
   }
 
-  /** Every commit at or below the timestamp has been passed to {@link #onApplied}. */
+  /** Receives a resolved ts. Every commit at or below it has been passed to {@link #onApplied}. */
   void onResolved(long timestamp) {
     synchronized (this) {
       if (phase != Phase.INITIALIZED || Long.compareUnsigned(timestamp, resolvedTs) <= 0) {
@@ -337,7 +343,10 @@ final class Subscription {
     }
   }
 
-  /** Stops before items that arrive meanwhile, whose writes the open cursors may not see. */
+  /**
+   * Decodes only the items that are already queued, because the open cursors may not see the writes
+   * of later items.
+   */
   private RowBatcher.Stop decodeBacklog() {
     for (int left = backlogSize(); left > 0; left--) {
       switch (peekFirst()) {
@@ -369,8 +378,9 @@ final class Subscription {
   }
 
   /**
-   * If the client has held rows up for so long that GC has passed them, their old values may be
-   * gone. The client must then subscribe again, which checks its checkpoint against the safe point.
+   * Sends the collected rows. If a slow client has delayed them until GC has passed their start ts,
+   * their old values may be gone. The client must then resubscribe, which checks its checkpoint
+   * against the safe point.
    */
   private void flush() {
     RowBatcher.Batch batch = batcher.take();
@@ -432,7 +442,10 @@ final class Subscription {
     }
   }
 
-  /** Ends the subscription and leaves {@link #sendError} to the caller. False if it had ended. */
+  /**
+   * Ends the subscription without sending an error; the caller may then call {@link #sendError}.
+   * Returns false if it had already ended.
+   */
   boolean stop() {
     synchronized (this) {
       if (hasEnded()) {

@@ -245,8 +245,8 @@ final class TxnRowDecoder implements RowDecoder {
     }
 
     /**
-     * A long value is written in the same entry as its lock. Without it, the entry only updates a
-     * lock that was sent earlier, as a heartbeat does.
+     * A long value is written in the same entry as its lock. If the value is absent, the entry only
+     * updates a lock that was sent earlier, as a heartbeat does.
      */
     private @Nullable PendingRow withValues(Change change) {
       byte[] key = change.key();

@@ -11,14 +11,14 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Advances the resolved ts for the watches that are waiting for it. A watch delivers a commit only
- * once the resolved ts has passed it, so {@code cdc.min-ts-interval} would be its latency. Rounds
- * run only while a watch waits, and only the waiting watches get their result, so idle watches and
- * changefeeds pay nothing for them.
+ * once the resolved ts has passed it, so without these rounds its latency would be {@code
+ * cdc.min-ts-interval}. Rounds run only while a watch is waiting, and only waiting watches receive
+ * the result, so idle watches and changefeeds incur no cost.
  *
  * <p>Safe for use by any thread. The monitor is never held while calling out.
  */
 final class WatchRounds {
-  /** The pause between rounds. Under load, all commits in it share a round. */
+  /** The pause between rounds. Under load, all commits during a pause share the next round. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**

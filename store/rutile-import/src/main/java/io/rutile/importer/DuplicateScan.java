@@ -23,13 +23,13 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the keys that an import has written although they had a value. For each key with a version
- * above the import's lower bound, it returns the values from the newest down to the first at or
- * below the bound. A key with a single value is no duplicate.
+ * Finds the keys that an import has written although they already had a value. For each key with a
+ * version above the import's lower bound, it returns the values from the newest down to the first
+ * at or below the bound. A key with a single value is not a duplicate.
  *
- * <p>A batch is bounded by bytes and reserved before its values are read, so the versions of one
- * key may span batches. The cursors stay open throughout, because a snapshot alone does not keep a
- * compaction from collecting the older versions. Owned by one thread.
+ * <p>A batch is limited in bytes, and its memory is reserved before its values are read, so the
+ * versions of one key may span batches. The cursors stay open throughout, because a snapshot alone
+ * does not keep a compaction from collecting the older versions. Owned by one thread.
  */
 public final class DuplicateScan implements AutoCloseable {
   private static final int BATCH_PAIRS = 4096;
@@ -48,7 +48,7 @@ public final class DuplicateScan implements AutoCloseable {
   private final boolean keyOnly;
   private final long minCommitTs;
 
-  /** Duplicates that were found but are in no batch yet; at most two. */
+  /** Duplicates that were found but not yet added to a batch; at most two. */
   private final Queue<Version> found = new ArrayDeque<>();
 
   /** The newest version of the current key. */
@@ -79,9 +79,10 @@ public final class DuplicateScan implements AutoCloseable {
   }
 
   /**
-   * The next duplicates; empty at the end. The caller is done with the previous ones.
+   * Returns the next duplicates, or an empty list at the end. The caller must be done with the
+   * previous batch.
    *
-   * @throws ImportException when the newest version of an imported key is not a put
+   * @throws ImportException if the newest version of an imported key is not a put
    */
   public List<KvPair> next() {
     List<Version> batch = new ArrayList<>();

@@ -144,7 +144,7 @@ final class ImportFolder {
   void clear(String prefix) {
     Path copies = LocalFolder.inside(directory, prefix);
     String top = directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
-    // A committed ingest command may still need what is in the directory itself.
+    // A committed ingest command may still need the files at the top level of the directory.
     if (top.isEmpty()
         || isImportFile(top)
         || List.of(unfinished, links).contains(directory.resolve(top))) {

@@ -73,7 +73,8 @@ public final class Importer {
   private static final long APPLY_BYTES = 24 << 20;
 
   /**
-   * A duplicate scan pins flushed memtables, outside any quota. This allows one per 2 GB of memory.
+   * A duplicate scan pins flushed memtables, which no quota covers. This value allows one scan per
+   * 2 GB of memory.
    */
   private static final long SCAN_BYTES = 64 << 20;
 
@@ -121,7 +122,9 @@ public final class Importer {
     scans.setLimit(concurrency(SCAN_BYTES));
   }
 
-  /** As configured, but no more than fit into half of the memory quota. */
+  /**
+   * Returns the configured concurrency, capped so that the tasks fit into half of the memory quota.
+   */
   private int concurrency(long bytesEach) {
     return Math.clamp(parts.memory().limitBytes() / 2 / bytesEach, 1, settings.downloadsMax());
   }
@@ -198,7 +201,7 @@ public final class Importer {
       LogApply apply =
           new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
       if (keys.isEmpty()) {
-        apply.run(); // the region refuses any key that the files do have
+        apply.run(); // The region rejects any key that the files do contain.
       } else {
         parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keys, apply::run);
       }
@@ -218,7 +221,10 @@ public final class Importer {
         .orElseThrow();
   }
 
-  /** The region's keys. Refuses a stale route, which must not leave a gap on other keys. */
+  /**
+   * Returns the region's key range. Rejects a stale route, so that no gap is recorded for keys that
+   * are not written.
+   */
   private KeyRange keysAtLeader(Context context) {
     try (RegionSnapshot snapshot =
         parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER))) {
@@ -318,9 +324,9 @@ public final class Importer {
   }
 
   /**
-   * A file's metadata may claim any range, so this checks its actual keys. Keys outside the region
-   * would reach only some replicas of their own region. A missing file or a stale epoch is refused
-   * later.
+   * Checks a file's actual keys, since its metadata may claim any range. Keys outside the region
+   * would reach only some replicas of the region that they belong to. A missing file or a stale
+   * epoch is rejected later.
    *
    * @return the range of the file's keys, or all keys if that is unknown
    */
@@ -434,8 +440,8 @@ public final class Importer {
   }
 
   /**
-   * Runs a duplicate scan once a slot is free, unless it is cancelled first. It is queued rather
-   * than refused, because TiDB retries only a few times and without a backoff.
+   * Runs a duplicate scan once a slot is free, unless it is cancelled first. The scan is queued
+   * rather than rejected, because TiDB retries only a few times and without backoff.
    */
   public void inScanSlot(CompletionStage<?> cancelled, Runnable scan) {
     if (scans.acquireUnless(cancelled)) {

@@ -4,8 +4,8 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import java.util.List;
 
 /**
- * Writes the batches of one stream into SST files. Closing it deletes all but the files that {@link
- * #finish} has returned. Owned by one thread at a time.
+ * Writes the batches of one stream into SST files. Closing it deletes every file that {@link
+ * #finish} has not returned. Owned by one thread at a time.
  *
  * @param <B> the type of the stream's batches
  */

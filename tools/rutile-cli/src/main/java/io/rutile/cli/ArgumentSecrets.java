@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Keeps the secrets on a command line out of error messages, which quote the arguments that they
- * complain about. A mistyped flag turns a secret into any kind of argument, so secrets are
- * recognized by their shape and not by their position. Stateless.
+ * Keeps command-line secrets out of error messages, which quote the offending arguments. After a
+ * mistyped flag, a secret can be parsed as any kind of argument, so secrets are recognized by their
+ * format and not by their position. Stateless.
  */
 final class ArgumentSecrets {
   private static final String MASK = "xxxxxx";
@@ -28,7 +28,10 @@ final class ArgumentSecrets {
 
   private ArgumentSecrets() {}
 
-  /** Other commands take no secrets, and their errors quote user keys, which look the same. */
+  /**
+   * Masks secrets only for commands that can take them. Errors of other commands quote user keys,
+   * which can look like secrets.
+   */
   static String redact(String message, List<String> arguments) {
     boolean applies =
         arguments.stream()

@@ -9,8 +9,9 @@ final class DataDirectories {
   private DataDirectories() {}
 
   /**
-   * Refuses an empty path, which usually comes from an unset variable and would put the data into
-   * the working directory. Earlier releases did that, so a server whose data is there still starts.
+   * Rejects an empty path, which usually comes from an unset variable and would put the data into
+   * the working directory. Earlier releases accepted it, so a server whose data is already there
+   * still starts.
    *
    * @param data a path that exists once the server has run with this setting
    */

@@ -92,7 +92,8 @@ public final class TestClusterServer {
       String[] keyAndValue = setting.split("=", 2);
       local.set(keyAndValue[0], keyAndValue[1]);
     }
-    // Validated while PD is still starting, which also loads the configuration's classes.
+    // Validate the configuration while PD is still starting. This also loads the configuration
+    // classes.
     Logging.setLevel(local.config().log().level());
     local.pd(pd.join());
     StoreEndpoint store = PlaygroundCommand.startStore(process, local.config());

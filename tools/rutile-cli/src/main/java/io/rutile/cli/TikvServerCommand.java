@@ -184,7 +184,8 @@ final class TikvServerCommand implements Callable<Integer> {
     put(items, "server.advertise-status-addr", advertiseStatusAddr);
     put(items, "storage.data-dir", dataDir);
     put(items, "raftstore.capacity", capacity);
-    // TiUP checks a file with --pd "". At a real start, that is a mistake worth reporting.
+    // TiUP passes --pd "" when it checks a configuration file. In a real start, an empty value is
+    // an error.
     if (!(configCheck && "".equals(joined(pdEndpoints)))) {
       put(items, "pd.endpoints", joined(pdEndpoints));
     }

@@ -1,7 +1,7 @@
 /**
- * The raw and transactional clients of earlier releases, as forwarders to the implementation of
- * {@code io.rutile.client.Rutile}, which replaces them. Having no {@code close}, they send unary
- * calls instead of opening streams.
+ * The raw and transactional clients of earlier releases. They delegate to the implementation of
+ * {@code io.rutile.client.Rutile}, which replaces them. They have no {@code close} method, so they
+ * send unary calls instead of opening streams.
  */
 @NullMarked
 package io.rutile.client.kv;

@@ -31,13 +31,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks PD's members and leader. Any member answers {@code GetMembers}, so a discovery asks all of
  * them at once and ends with the first response that names a leader. Dead or frozen members
- * therefore cost no time. Concurrent callers share one discovery.
+ * therefore cause no delay. Concurrent callers share one discovery.
  *
- * <p>The leader that failed last is trusted again only when a majority has answered and none names
- * another, because members that have not noticed the failure still name it.
+ * <p>Members that have not noticed a leader's failure still report that leader. So the leader that
+ * failed last is trusted again only when a majority has answered and no member reports a different
+ * one.
  *
- * <p>Addresses may be retired or reused, so one failure says nothing about the others. A discovery
- * waits for all of them unless a member has answered, and a late response still counts.
+ * <p>Addresses may be retired or reused, so a failure at one address says nothing about the others.
+ * Until a member has answered, a discovery waits for all addresses, and a late response is still
+ * used.
  *
  * <p>Safe for use by any thread; nothing blocks.
  */
@@ -126,7 +128,10 @@ final class LeaderTracker {
     }
   }
 
-  /** Updates the member list, so that even an idle client outlives all the members that it knew. */
+  /**
+   * Refreshes the member list, so that even an idle client keeps working after all members that it
+   * knew are replaced.
+   */
   CompletableFuture<Members> refresh() {
     Members known = members;
     String leader = known.leader();
@@ -166,7 +171,9 @@ final class LeaderTracker {
   }
 
   private CompletableFuture<GetMembersResponse> askForMembers(String url) {
-    Channel member = channel(url); // The first one loads gRPC, which must not use up the deadline.
+    Channel member =
+        channel(url); // Set the deadline after creating the channel. The first channel loads gRPC's
+    // classes, which must not use up the deadline.
     CallOptions options =
         CallOptions.DEFAULT.withDeadlineAfter(DISCOVERY_MILLIS, TimeUnit.MILLISECONDS);
     return Futures.of(
@@ -246,7 +253,7 @@ final class LeaderTracker {
       String mismatch;
       synchronized (LeaderTracker.this) {
         long expected = members.clusterId();
-        if (clusterId == 0) { // It has only just started.
+        if (clusterId == 0) { // The member has only just started.
           failures.add(url + ": has no cluster ID yet");
           return;
         }
@@ -261,7 +268,10 @@ final class LeaderTracker {
       channels.onWrongServer(target(url), mismatch);
     }
 
-    /** The member's list may be stale, so it only adds addresses; {@link #refresh} drops them. */
+    /**
+     * The member's list may be stale, so this only adds addresses. {@link #refresh} removes
+     * obsolete ones.
+     */
     private void learn(String url, long clusterId, GetMembersResponse response) {
       memberAnswered = true;
       String named = leaderOf(response);
@@ -282,7 +292,7 @@ final class LeaderTracker {
       if (ended && current == null) {
         current = named;
       }
-      // Until a leader is found, no answer binds the client to a cluster.
+      // Only a response that names a leader binds the client to a cluster ID.
       members =
           new Members(
               named == null ? members.clusterId() : clusterId,

@@ -195,7 +195,10 @@ public interface PdClient extends AutoCloseable {
     return unsupported("metaTxn");
   }
 
-  /** The default of the methods that implementations for an earlier release lack. */
+  /**
+   * The default implementation of methods that were added after an earlier release, and that older
+   * implementations lack.
+   */
   private static <T> CompletableFuture<T> unsupported(String method) {
     return CompletableFuture.failedFuture(
         new PdException(

@@ -65,8 +65,9 @@ final class TimestampBatcher {
   }
 
   /**
-   * Rediscovers the leader if a request has stalled. The stream is abandoned only for a new leader:
-   * until one is elected no other member could answer, and this one may just be slow.
+   * Rediscovers the leader if a request has stalled. The stream is abandoned only if there is a new
+   * leader. Until one is elected, no other member could answer, and the current leader may just be
+   * slow.
    */
   private void checkForStall() {
     Stream late;

@@ -89,7 +89,7 @@ record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspa
     return new BackupException(BackupException.Kind.INCOMPATIBLE, message);
   }
 
-  /** Without the credentials that {@link #backend} holds. */
+  /** Omits the credentials in {@link #backend}. */
   @Override
   public String toString() {
     return "backup " + StorageUrl.describe(backend);

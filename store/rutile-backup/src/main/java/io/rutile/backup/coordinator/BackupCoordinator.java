@@ -74,7 +74,8 @@ public final class BackupCoordinator {
   }
 
   /**
-   * Not a reason to refuse: a cluster that deletes ranges all day could then never be backed up.
+   * Returns the erasures since the backup ts. They do not fail the backup, because a cluster that
+   * deletes ranges constantly could then never be backed up.
    */
   private List<LogGap> erasures(BackupMeta meta) {
     return cluster.gapsSince(meta.getEndVersion()).stream()

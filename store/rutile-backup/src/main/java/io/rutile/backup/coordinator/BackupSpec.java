@@ -12,9 +12,10 @@ import java.util.OptionalLong;
 /**
  * What to back up, and where to.
  *
- * @param raw RawKV data instead of transactional data
- * @param backupTs empty for now, or for the timestamp of the interrupted backup that is resumed
- * @param base the previous backup, for an incremental one; encrypted with the same key
+ * @param raw whether to back up RawKV data instead of transactional data
+ * @param backupTs empty to use the current time, or the timestamp of the interrupted backup that is
+ *     being resumed
+ * @param base the previous backup, if this one is incremental; must be encrypted with the same key
  */
 public record BackupSpec(
     StorageBackend storage,
@@ -36,7 +37,7 @@ public record BackupSpec(
       }
     }
 
-    /** Without the key. */
+    /** Omits the encryption key. */
     @Override
     public String toString() {
       return compression + ", " + cipher.getCipherType();
@@ -64,7 +65,7 @@ public record BackupSpec(
         storage, new KeyRange(Bytes.concat(prefix, span.start()), end), raw, backupTs, base, files);
   }
 
-  /** Without credentials. */
+  /** Omits the credentials. */
   @Override
   public String toString() {
     return "backup of " + span + " to " + StorageUrl.describe(storage);

@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata objects of a backup, in BR's format: {@code backup.lock} from the start, {@code
- * backupmeta} at the end. In between, a checkpoint lists the completed ranges. It is written before
- * the lock, so an interrupted backup can always resume. A backup of API V2 also has a {@link
- * KeyspaceFile}, which BR ignores.
+ * The metadata objects of a backup, in BR's format. {@code backup.lock} is written at the start and
+ * {@code backupmeta} at the end. In between, a checkpoint lists the completed ranges. The
+ * checkpoint is written before the lock, so an interrupted backup can always resume. A backup of
+ * API V2 also has a {@link KeyspaceFile}, which BR ignores.
  */
 final class BackupStorage {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStorage.class);
@@ -72,8 +72,8 @@ final class BackupStorage {
   }
 
   /**
-   * A bucket with a retention policy refuses to replace the checkpoint. That only makes a resumed
-   * backup repeat its ranges.
+   * A bucket with a retention policy refuses to overwrite the checkpoint. The failure is ignored,
+   * because it only makes a resumed backup repeat its ranges.
    */
   void saveCheckpoint(BackupMeta checkpoint) {
     try {
@@ -83,14 +83,17 @@ final class BackupStorage {
     }
   }
 
-  /** A run that failed after this may have left the file, and some buckets cannot replace it. */
+  /**
+   * Keeps an existing file: an earlier run may have written it before failing, and some buckets
+   * cannot overwrite it.
+   */
   void saveKeyspaces(List<KeyspaceMeta> keyspaces) {
     if (!storage.exists(KEYSPACES)) {
       storage.write(KEYSPACES, encrypt(KeyspaceFile.encode(keyspaces)));
     }
   }
 
-  /** None for API V1, and in backups of BR and of releases up to 0.5.0. */
+  /** Returns an empty list for API V1, and for backups taken by BR or by releases up to 0.5.0. */
   List<KeyspaceMeta> readKeyspaces() {
     return storage.exists(KEYSPACES)
         ? KeyspaceFile.decode(readPlain(KEYSPACES)).orElseThrow(() -> unreadable(KEYSPACES))

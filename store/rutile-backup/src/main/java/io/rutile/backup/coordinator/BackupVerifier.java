@@ -57,7 +57,10 @@ public final class BackupVerifier {
     }
   }
 
-  /** The file's defect, worded to follow its name; empty if it is intact. */
+  /**
+   * Describes the file's defect as a phrase that follows the file name in a message. Empty if the
+   * file is intact.
+   */
   static Optional<String> defect(ObjectStorage storage, File file, boolean contents) {
     try {
       long size = storage.size(file.getName());

@@ -11,11 +11,12 @@ import java.util.List;
 record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base) {
   /**
    * An ingest may add versions that are older than the base, which neither the base nor the
-   * increment would contain. Only a full base has the checksums to rule that out. Keys that GC has
-   * removed do no harm, but could hide ingested ones.
+   * incremental backup would contain. Only a full base has the checksums to rule that out. Keys
+   * that GC has removed are harmless in themselves, but could mask ingested keys.
    *
-   * <p>GC is held at the base, so it removes no key of a full base. If such a key is missing, it
-   * was erased without a gap record: by an older store, or before PD lost its data.
+   * <p>GC is held at the base's timestamp, so it cannot remove any key of a full base. If such a
+   * key is missing, it was erased without a gap record, either by an older store or before PD lost
+   * its data.
    */
   void beforeExport(long backupTs) {
     long now = cluster.timestamp();
@@ -58,19 +59,22 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
     }
   }
 
-  /** Older stores destroy dropped tables without a record. */
+  /** Stores of older releases destroy dropped tables without recording a gap. */
   private static boolean mayHoldDroppedTable(KeyRange span, List<LogGap> gaps) {
     return LogGap.isTableKey(span.start())
         || gaps.stream()
             .anyMatch(gap -> gap.kind() == LogGap.Kind.DROPPED_TABLE && Backup.touches(gap, span));
   }
 
-  /** A deletion during the export may have erased versions that it had yet to read. */
+  /** A deletion during the export may have erased versions that the export had not read yet. */
   void afterExport() {
     requireOnlyIngests();
   }
 
-  /** Refuses the gaps that no increment can express, and returns the others. */
+  /**
+   * Throws if there is a gap that an incremental backup cannot represent, and otherwise returns the
+   * remaining gaps.
+   */
   private List<LogGap> requireOnlyIngests() {
     List<LogGap> gaps =
         cluster.gapsSince(base.backupTs()).stream()

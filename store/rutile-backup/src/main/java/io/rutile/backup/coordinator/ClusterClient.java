@@ -43,7 +43,7 @@ public interface ClusterClient {
    */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 
-  /** The gaps, changes that no stream delivers, that ended after the timestamp. */
+  /** Returns the gaps that ended after the timestamp. A gap is a change that no stream delivers. */
   List<LogGap> gapsSince(long timestamp);
 
   /** All keyspaces, in the order of their IDs. */
@@ -52,7 +52,7 @@ public interface ClusterClient {
   /** Creates a keyspace with its ID, name, state and config. */
   void createKeyspace(KeyspaceMeta keyspace);
 
-  /** From now on, PD chooses only higher IDs for new keyspaces. */
+  /** Makes PD allocate only IDs above {@code lastId} for new keyspaces. */
   void reserveKeyspaceIds(int lastId);
 
   /** The highest GC safe point that applies to any key of the span. */
@@ -92,7 +92,7 @@ public interface ClusterClient {
 
   void switchMode(long storeId, SwitchMode mode);
 
-  /** Keeps PD's schedulers away from a range of encoded keys until {@code ttl} has passed. */
+  /** Pauses PD's scheduling for a range of encoded keys until {@code ttl} has passed. */
   void pauseScheduling(String ruleId, byte[] start, byte[] end, Duration ttl);
 
   void resumeScheduling(String ruleId);

@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A coordinator's access to the outside world, which a simulation can replace. The caller owns all
- * of it.
+ * A coordinator's external dependencies, which a simulation can replace. The caller owns all of
+ * them.
  *
- * @param clock every wait goes through it
+ * @param clock used for every wait
  * @param executor must start each task without waiting for earlier ones, since tasks block
- * @param randoms for the IDs of downloaded files
+ * @param randoms generates the IDs of downloaded files
  */
 public record CoordinatorContext(
     StorageOpener storages,
@@ -54,8 +54,9 @@ public record CoordinatorContext(
   }
 
   /**
-   * Runs the action for each item, on the calling thread and up to {@code concurrency - 1} others.
-   * After a failure no further item starts; it is thrown once the running ones have ended.
+   * Runs the action for each item, on the calling thread and up to {@code concurrency - 1} other
+   * threads. After a failure, no further items are started, and the exception is thrown once the
+   * running ones have finished.
    */
   <T> void forEach(List<T> items, int concurrency, Consumer<T> action) {
     Queue<T> pending = new ConcurrentLinkedQueue<>(items);

@@ -92,7 +92,10 @@ final class KeyspaceRestore {
     }
   }
 
-  /** The highest ID goes first, so that PD allocates none of the others in the meantime. */
+  /**
+   * Creates the keyspace with the highest ID first, so that PD cannot allocate any of the other IDs
+   * in the meantime.
+   */
   void create(List<KeyspaceMeta> missing) {
     for (KeyspaceMeta keyspace : missing.reversed()) {
       try {
@@ -153,7 +156,10 @@ final class KeyspaceRestore {
             + " so create the source's keyspaces first, in the order of their IDs";
   }
 
-  /** A file may span keyspaces, so this skips from each to the next key that the cluster has. */
+  /**
+   * A file may span several keyspaces, so this seeks from the end of each keyspace to the next key
+   * in the cluster.
+   */
   private SortedSet<Integer> unrecordedIds() {
     SortedSet<Integer> seen = new TreeSet<>(recorded.keySet());
     seen.add(0); // DEFAULT in every cluster

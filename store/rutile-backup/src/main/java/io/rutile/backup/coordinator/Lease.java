@@ -64,7 +64,9 @@ final class Lease implements AutoCloseable {
     }
   }
 
-  /** A lease survives a missed renewal, and expires without a release. */
+  /**
+   * Only logs a failure: a lease survives one missed renewal, and expires if it is not released.
+   */
   private void tryTo(String verb, Runnable action) {
     try {
       action.run();

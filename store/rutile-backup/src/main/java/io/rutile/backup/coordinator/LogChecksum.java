@@ -23,14 +23,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes from a log the checksum that an incremental backup from the backup to the restore point
- * would have: that of each key's newest commit in between. It also detects commits whose long value
- * is missing from the log, or appears in two versions. It never chooses between those, since the
- * restore could make the same wrong choice.
+ * Computes, from a log, the checksum that an incremental backup from the base backup to the restore
+ * point would have. This is the checksum of each key's newest commit in that interval. It also
+ * detects commits whose long value is missing from the log or appears in two versions. Two versions
+ * are an error, because the restore could pick the same wrong one as the checksum.
  *
- * <p>The files overlap and may repeat each other, so the newest commits are collected in memory.
- * When they exceed the budget, the highest keys are left to a further pass, which reads only the
- * files that have such keys. Used once, by one thread.
+ * <p>The files overlap and may contain duplicates, so the newest commits are collected in memory.
+ * When they exceed the budget, the highest keys are deferred to another pass, which reads only the
+ * files that contain such keys. Used once, by one thread.
  */
 final class LogChecksum {
   static final long MEMORY_BYTES = 48 << 20;
@@ -86,7 +86,7 @@ final class LogChecksum {
     }
   }
 
-  /** In this order a pass finds its end early, and skips the files beyond it. */
+  /** Sorting by start key lets a pass find its end key early, and skip the files beyond it. */
   private static List<LogFile> inKeyOrder(List<LogFile> files) {
     return files.stream()
         .sorted(

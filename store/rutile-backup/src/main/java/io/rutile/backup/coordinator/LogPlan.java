@@ -18,8 +18,8 @@ import java.util.List;
 /**
  * The part of a log backup that takes a restored backup to the restore point.
  *
- * @param span the backup's keys; the log's changes to other keys are left out
- * @param keyspaces those of the backup and the log, as of the restore point
+ * @param span the backup's key range; the log's changes to other keys are skipped
+ * @param keyspaces the keyspaces of the backup and the log, as of the restore point
  */
 record LogPlan(
     RestoreSpec.Log source,

@@ -41,7 +41,8 @@ final class RangeInspector {
 
   /** The column family and key of a lock, a raw entry, or a version newer than {@code afterTs}. */
   Optional<File> firstEntry(Backup backup, KeyRange span, long afterTs) {
-    // Stores without the probe mode run a backup instead, which has deletes only if incremental.
+    // Stores without the probe mode run a backup instead, which includes deletes only if it is
+    // incremental.
     BackupRequest request =
         request(ScanMode.PROBE, backup, Math.max(afterTs, 1), cluster.timestamp());
     return scan("target check", request, List.of(span)).stream()

@@ -28,7 +28,7 @@ final class RangeScan {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(300);
 
-  /** The regions of a dead store have a new leader long before this. */
+  /** Much longer than it takes to elect new leaders for the regions of a dead store. */
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
 
   private final ClusterClient cluster;
@@ -53,7 +53,8 @@ final class RangeScan {
   }
 
   /**
-   * Counts a range as done, unless it overlaps one that is: two leaders may answer for a region.
+   * Marks a range as done, unless it overlaps a completed range. That can happen because two
+   * leaders may answer for one region.
    */
   synchronized boolean complete(BackupRange range) {
     return coverage.cover(

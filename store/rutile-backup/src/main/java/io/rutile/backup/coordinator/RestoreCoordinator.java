@@ -63,8 +63,9 @@ public final class RestoreCoordinator {
     if (!plan.hasHistory()) {
       return run(spec, plan, () -> {}); // one version per key, which GC keeps at any safe point
     }
-    // GC could drop a delete before an older put of its key arrives, and so revive the key, or take
-    // a value for an orphan before its commit arrives. Below the safe point it can do neither.
+    // GC could drop a delete before an older put of the same key is restored, which would revive
+    // the key. It could also remove a value as an orphan before its commit record is restored.
+    // Holding the safe point below the restored history prevents both.
     GcGuard guard =
         new GcGuard(
             cluster,
@@ -145,7 +146,9 @@ public final class RestoreCoordinator {
         () -> switchMode(SwitchMode.Normal));
   }
 
-  /** Correctness rests on the GC guard, not on this, so a store that is down is skipped. */
+  /**
+   * Skips a store that is down, because correctness depends on the GC guard and not on import mode.
+   */
   private void switchMode(SwitchMode mode) {
     for (long storeId : cluster.storeIds()) {
       try {

@@ -35,8 +35,9 @@ final class RestoreMarker {
   }
 
   /**
-   * The restore point of the interrupted restore, if there is one. The first releases recorded
-   * neither that nor the backup's identity; their markers give {@link Long#MAX_VALUE}.
+   * Returns the restore point of the interrupted restore, if there is one. The first releases
+   * recorded neither the restore point nor the backup's identity; for their markers this returns
+   * {@link Long#MAX_VALUE}.
    */
   OptionalLong read() {
     MetaFile marker;
@@ -70,12 +71,15 @@ final class RestoreMarker {
             .build());
   }
 
-  /** Overwrites the marker, which needs no permission to delete. */
+  /** Overwrites the marker instead of deleting it, so that no delete permission is needed. */
   void clear() {
     write(MetaFile.getDefaultInstance());
   }
 
-  /** A read-only storage can be restored too, but an interrupted restore cannot resume. */
+  /**
+   * Ignores a failure, so that a backup in read-only storage can be restored. Such a restore cannot
+   * be resumed.
+   */
   private void write(MetaFile marker) {
     try (ObjectStorage storage = storages.open(backup.backend())) {
       storage.write(name, marker.toByteArray());

@@ -80,7 +80,7 @@ record RestorePlan(List<Backup> backups, Optional<LogPlan> log) {
     return log.isPresent() || backups.getLast().isIncremental();
   }
 
-  /** The oldest timestamp that anything written on top of the full backup carries. */
+  /** The oldest timestamp of any data that is written on top of the full backup. */
   long historyStartTs() {
     long backupTs = first().backupTs();
     return log.map(plan -> Math.min(plan.files().valuesFromTs(), backupTs)).orElse(backupTs);

@@ -30,7 +30,7 @@ public record RestoreSpec(
    * @param restoreTs empty for the log's checkpoint
    */
   public record Log(StorageBackend storage, CipherInfo cipher, OptionalLong restoreTs) {
-    /** Without credentials. */
+    /** Omits the credentials. */
     @Override
     public String toString() {
       return "log " + StorageUrl.describe(storage);
@@ -47,7 +47,7 @@ public record RestoreSpec(
     }
   }
 
-  /** Without credentials. */
+  /** Omits the credentials. */
   @Override
   public String toString() {
     return "restore of " + backups.stream().map(StorageUrl::describe).toList();

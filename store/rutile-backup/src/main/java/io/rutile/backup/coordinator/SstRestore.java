@@ -69,7 +69,10 @@ final class SstRestore {
         : cluster.ingest(ingest.build()).map(Error::getMessage);
   }
 
-  /** A follower may be down: before it ingests, the leader sends the file to any that lacks it. */
+  /**
+   * Ignores transient failures, since a follower may be down. Before ingesting, the leader sends
+   * the file to any follower that lacks it.
+   */
   private void downloadToFollowers(RegionWalk.Slice slice, DownloadRequest request) {
     for (Peer peer : slice.region().getPeersList()) {
       if (peer.getStoreId() != slice.leader().getStoreId()) {

@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Classifies stores' errors as transient or permanent. Stateless. */
 final class StoreErrors {
-  /** Backup and import responses carry only a message, which BR searches in the same way. */
+  /** Backup and import errors carry only a message, so they are matched by substring, as in BR. */
   private static final List<String> PERMANENT =
       List.of(
           "kind: NotFound",

@@ -37,12 +37,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * Backs up the regions that this store leads. Others are skipped silently: the client asks every
- * store, and asks again for what is missing.
+ * Backs up the regions that this store leads. Other regions are skipped silently, because the
+ * client asks every store and retries the ranges that are missing.
  *
- * <p>At most {@code backup.num-threads} regions are read at a time, over all requests, and a
- * request whose client reads slowly starts no further ones. {@link #run} may be called by any
- * thread, which it blocks.
+ * <p>At most {@code backup.num-threads} regions are read at a time across all requests. A request
+ * starts no further regions while its client is slow to read. {@link #run} blocks, and may be
+ * called by any thread.
  */
 public final class BackupEndpoint {
   private final Parts parts;

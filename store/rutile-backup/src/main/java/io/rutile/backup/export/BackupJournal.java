@@ -56,8 +56,9 @@ public final class BackupJournal {
   }
 
   /**
-   * Newest first. A backup queries every store, so one that had nothing to export lists nothing:
-   * otherwise a backup would look empty once the stores that did export it have restarted.
+   * Returns the backups, newest first. Every store receives a backup's requests, so a store omits
+   * the backups for which it had nothing to export. Otherwise a backup would look empty once the
+   * stores that did export it have restarted.
    */
   public synchronized List<Entry> recent() {
     return backups.reversed().entrySet().stream()

@@ -38,7 +38,7 @@ final class Format {
     }
   }
 
-  /** API V2 has only the default CF, which BR nevertheless names. */
+  /** API V2 has only the default CF, but BR still names it in the request. */
   private Cf family() {
     boolean only = entries.version() == APIVersion.V2 && request.getCf().equals("default");
     return only ? Cf.DEFAULT : entries.family(request.getCf());

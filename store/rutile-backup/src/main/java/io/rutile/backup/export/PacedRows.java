@@ -10,7 +10,10 @@ final class PacedRows implements Rows {
   /** About a megabyte. */
   private static final int BATCHES_PER_STEP = 16;
 
-  /** A longer step has waited for the external storage, which costs no CPU. */
+  /**
+   * Caps the time charged for one step. A longer step was waiting for external storage, which uses
+   * no CPU.
+   */
   private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Rows rows;

@@ -19,7 +19,9 @@ final class RawRows implements Rows {
   private static final byte[] V2_PREFIX = {'r', 0, 0, 0};
   private static final long FIRST_VERSION = 1;
 
-  /** A value exists as stored, as the user sees it, and converted for API V2. */
+  /**
+   * Each value is held up to three times: as stored, as the user sees it, and converted for API V2.
+   */
   private static final long COPIES = 3;
 
   private final RawEntries entries;
@@ -74,7 +76,10 @@ final class RawRows implements Rows {
     return rows;
   }
 
-  /** Stops before a large value, whose memory is awaited without holding the cursor. */
+  /**
+   * Reads a batch. It stops before a large value, so that the caller can wait for memory without
+   * holding the cursor.
+   */
   private List<Row> read() {
     boolean reserved = largeValue > 0;
     largeValue = 0;

@@ -34,12 +34,12 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Backs up one region's share of a range. It sends a response for each set of files, and one with
- * the error if it fails. Used once, by one thread, which it blocks.
+ * Backs up one region's share of a range. It sends one response for each set of files, and an error
+ * response if it fails. Used once, by one thread, which it blocks.
  *
- * <p>Before the snapshot, max_ts is raised to the backup ts, so no commit at or below it can come
- * from a memory lock that was not seen. A lock that may commit there fails this region's export:
- * the client resolves it and retries.
+ * <p>max_ts is raised to the backup ts before the snapshot is taken, so an in-memory lock that the
+ * export did not see cannot commit at or below the backup ts. A lock that may commit at or below it
+ * fails this region's export, and the client then resolves the lock and retries.
  */
 final class RegionExport {
   private final BackupTask task;
@@ -151,8 +151,8 @@ final class RegionExport {
   }
 
   /**
-   * Writes all files before it uploads any, because cursors pin memtables and the storage may be
-   * slow. Reopening them after each upload would expose the remaining versions to GC.
+   * Writes all files before uploading any, because cursors pin memtables and the storage may be
+   * slow. Reopening the cursors after each upload would expose the remaining versions to GC.
    */
   private void save(Rows rows, long storeId, long nowMillis) throws IOException {
     List<FileSet> sets = new ArrayList<>();
@@ -181,7 +181,7 @@ final class RegionExport {
     }
   }
 
-  /** GC removes versions from open snapshots too, so this follows the last read. */
+  /** GC removes versions even from open snapshots, so this check must run after the last read. */
   private void checkRetention() {
     BackupRequest request = task.request();
     if (!request.getIsRawKv()) {

@@ -38,7 +38,7 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
   private static final Set<String> WRONG_KEY =
       Set.of("IncorrectKeyException", "AccessDeniedException");
 
-  /** Their backoff adds up to at most 13 s, well within the deadline of a call. */
+  /** The backoff between these lookups totals at most 13 s, well within the deadline of a call. */
   private static final int CREDENTIAL_LOOKUPS = 7;
 
   AwsKms(MasterKeySettings settings) {
@@ -111,7 +111,8 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
     if (!keys.accessKey().isEmpty()) {
       return AwsBasicCredentials.create(keys.accessKey(), keys.secretAccessKey());
     }
-    // The chain reports an outage of STS or the metadata service like an absence of credentials.
+    // Retry, because the provider chain reports an outage of STS or the metadata service in the
+    // same way as missing credentials.
     for (int attempt = 1; ; attempt++) {
       try {
         return machineCredentials.resolveCredentials();

@@ -69,7 +69,10 @@ final class AzureCredentials {
         .disableInstanceDiscovery();
   }
 
-  /** Checked here, since the library reports a bad one like any failure to get a token. */
+  /**
+   * Loads and validates the certificate, because the library reports a bad certificate like any
+   * other failure to get a token.
+   */
   private static byte[] certificate(Azure azure) throws IOException, GeneralSecurityException {
     byte[] pkcs12 =
         azure.clientCertificate().isEmpty()

@@ -35,10 +35,10 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * An RSA key in Azure Key Vault, used with RSA-OAEP-256 as in TiKV.
  *
- * <p>Only the key version that made a ciphertext can decrypt it, and the ciphertext does not name
- * it. So we store the version, or a rotation in the vault would lock the data. Azure's {@code
- * CryptographyClient} drops the version from the response, which is why the two requests go through
- * the SDK's pipeline directly. Immutable.
+ * <p>Only the key version that produced a ciphertext can decrypt it, and the ciphertext does not
+ * identify that version. So we store the version; otherwise a rotation in the vault would make the
+ * data unreadable. Azure's {@code CryptographyClient} drops the version from the response, which is
+ * why the encrypt and decrypt requests go through the SDK's pipeline directly. Immutable.
  */
 final class AzureKms implements Kms {
   private static final String API_VERSION = "7.4";
@@ -51,7 +51,7 @@ final class AzureKms implements Kms {
   private final @Nullable String authorityHost;
   private final String keyName;
 
-  /** Empty for the latest one. */
+  /** Empty for the latest version. */
   private final String keyVersion;
 
   AzureKms(MasterKeySettings settings) {
@@ -96,7 +96,10 @@ final class AzureKms implements Kms {
     return new GeneratedKey(key, new WrappedKey(vendor(), value(result), id.group(1)));
   }
 
-  /** A configured version comes first, so that changing it is a rotation like any other. */
+  /**
+   * A configured key version takes precedence over the stored one, so that changing the setting
+   * works like any other rotation.
+   */
   @Override
   public byte[] unwrap(WrappedKey key) {
     String version = keyVersion.isEmpty() ? key.keyVersion() : keyVersion;
@@ -138,7 +141,10 @@ final class AzureKms implements Kms {
     }
   }
 
-  /** A parser's message could quote the key, and a proxy's error page is of no use. */
+  /**
+   * Ignores a body that is not JSON. The parser's message could quote the key, and a proxy's error
+   * page is not useful.
+   */
   private static JsonNode parse(byte[] body) {
     try {
       return JsonMapper.shared().readTree(body);

@@ -62,7 +62,10 @@ public final class CloudKms implements Kms {
     return call("decrypt", () -> service.unwrap(key));
   }
 
-  /** Runs on a virtual thread, because interrupting one also ends its blocking socket I/O. */
+  /**
+   * Runs the request on a virtual thread, because interrupting a virtual thread also aborts its
+   * blocking socket I/O.
+   */
   private <T> T call(String operation, Callable<T> request) {
     FutureTask<T> task = new FutureTask<>(request);
     Thread.ofVirtual().name("kms-call").start(task);
@@ -102,7 +105,10 @@ public final class CloudKms implements Kms {
         kind, name + outcome + operation + " with key " + settings.keyId() + ": " + redact(reason));
   }
 
-  /** Keeps only the first line: in later ones, services echo the signed request. */
+  /**
+   * Masks secrets and keeps only the first line, because services echo the signed request in later
+   * lines.
+   */
   private String redact(String reason) {
     String masked =
         Secrets.mask(

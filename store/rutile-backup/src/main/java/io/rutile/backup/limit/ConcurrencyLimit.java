@@ -29,7 +29,7 @@ public final class ConcurrencyLimit {
     var _ = acquireUnless(new CompletableFuture<>());
   }
 
-  /** Blocks until a slot is free; returns false, without one, if cancelled first. */
+  /** Blocks until a slot is free. Returns false, without taking a slot, if cancelled first. */
   public boolean acquireUnless(CompletionStage<?> cancelled) {
     CompletableFuture<Boolean> granted = new CompletableFuture<>();
     synchronized (this) {
@@ -55,7 +55,7 @@ public final class ConcurrencyLimit {
     grant();
   }
 
-  /** Lowering the limit takes no slot away from its holder. */
+  /** Changes the limit. Lowering it does not revoke slots that are already held. */
   public synchronized void setLimit(int changed) {
     limit = changed;
     grant();

@@ -33,8 +33,9 @@ public final class MemoryReservation implements AutoCloseable {
   }
 
   /**
-   * Releases what is held and waits for {@code bytes}; holding nothing while waiting rules out
-   * deadlock. A size above half the quota counts as half, so that no value is too large to back up.
+   * Releases the current reservation and then waits for {@code bytes}. Holding nothing while
+   * waiting rules out deadlock. The size is capped at half the quota, so that no value is too large
+   * to back up.
    */
   public void replace(long bytes) {
     close();

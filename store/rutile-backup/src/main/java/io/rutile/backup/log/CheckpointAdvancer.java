@@ -8,12 +8,13 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.List;
 
 /**
- * Advances the global checkpoint: the lowest checkpoint of any key. It runs on the store that leads
- * the task's first key. Several advancers, including TiDB's, may run at once, because each
- * publishes only valid checkpoints and none lowers one.
+ * Advances the global checkpoint, which is the lowest checkpoint of any key. It runs on the store
+ * that leads the task's first key. Several advancers, including TiDB's, may run at once, because
+ * each publishes only valid checkpoints and never lowers the published one.
  *
- * <p>A restore relies on the order of publication: the gaps and keyspaces so far, then the
- * checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
+ * <p>A restore relies on the order of publication: first the gaps and keyspaces known so far, then
+ * the checkpoint in external storage, and last the checkpoint in PD, which lets GC advance. Owned
+ * by: its thread.
  */
 final class CheckpointAdvancer {
   private static final int ROUNDS_PER_FLUSH = 10;
@@ -61,8 +62,8 @@ final class CheckpointAdvancer {
   }
 
   private void publish(long checkpoint) {
-    // Stores report for whichever task they run, so their reports count only if this task still
-    // exists.
+    // Stores report checkpoints for whichever task they are running, so the reports are valid only
+    // if this task still exists.
     LogTask task = context.tasks.reload(context.task()).orElse(null);
     if (task == null) {
       return;

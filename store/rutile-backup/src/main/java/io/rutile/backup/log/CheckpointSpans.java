@@ -19,7 +19,7 @@ final class CheckpointSpans {
     spans.put(Bytes.EMPTY, 0L);
   }
 
-  /** All keys of [start, end) are logged at least up to the checkpoint. */
+  /** Records that all keys in [start, end) are logged at least up to the checkpoint. */
   void raise(byte[] start, byte[] end, long checkpoint) {
     spans.put(start, at(start));
     if (end.length > 0) {

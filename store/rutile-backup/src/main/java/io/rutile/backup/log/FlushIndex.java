@@ -12,8 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * The flushes of a log at one time, checked against their receipts. Flushes of TiKV and of earlier
- * releases have none. Used by one thread.
+ * A point-in-time listing of a log's flushes, checked against their receipts. Flushes written by
+ * TiKV or by earlier releases have no receipts. Used by one thread.
  */
 final class FlushIndex {
   private final ObjectStorage storage;
@@ -24,7 +24,8 @@ final class FlushIndex {
   FlushIndex(ObjectStorage storage, long truncatedTs) {
     this.storage = storage;
     this.truncatedTs = truncatedTs;
-    // Receipts are written last and listed first, so a running task cannot look like a loss.
+    // Receipts are written last and listed first, so a flush in progress is never mistaken for a
+    // lost one.
     this.receipts = FlushReceipt.list(storage);
     storage.list(LogLayout.METADATA).stream()
         .filter(path -> path.endsWith(".meta"))
@@ -43,7 +44,7 @@ final class FlushIndex {
   /** Fails if a flush with timestamps in [fromTs, toTs] has lost its metadata file. */
   void requireComplete(long fromTs, long toTs) {
     for (String path : receipts.keySet()) {
-      // BR's truncation leaves the receipts of what it deletes.
+      // BR's truncation deletes flushes but leaves their receipts.
       if (!paths.contains(path)
           && FlushName.mayOverlap(path, Math.max(fromTs, truncatedTs), toTs)) {
         throw new LogBackupException(
@@ -56,7 +57,7 @@ final class FlushIndex {
   List<LogFile> read(String path) {
     byte[] content = storage.read(path);
     FlushReceipt receipt = receipts.get(path);
-    // BR's truncation rewrites the metadata of flushes that reach below its point.
+    // BR's truncation rewrites the metadata of flushes that start below the truncation point.
     boolean original = truncatedTs == 0 || !FlushName.mayOverlap(path, 0, truncatedTs);
     if (receipt != null && original && receipt.checksum() != FlushReceipt.checksumOf(content)) {
       throw new LogBackupException(

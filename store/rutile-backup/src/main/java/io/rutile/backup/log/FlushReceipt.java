@@ -9,12 +9,12 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Proof that a metadata file was written, since nothing in BR's format would show that one is
- * missing. It is an empty object whose name holds all its fields, so one listing reads every
- * receipt.
+ * Proof that a metadata file was written, since nothing in BR's format would reveal a missing
+ * metadata file. A receipt is an empty object whose name holds all its fields, so one listing reads
+ * every receipt.
  *
  * @param metadata the path of the metadata file
- * @param checksum the CRC-32C of its content
+ * @param checksum the CRC-32C of that file's content
  * @param pipelined whether the flush holds uncommitted values of a pipelined transaction, which
  *     releases up to 0.5.0 logged
  */

@@ -19,9 +19,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
 /**
- * Stores gap records in PD, which survives a store's crash and keeps ingests independent of
- * external storage. The history has all gaps, for watches and incremental backups. Those that
- * affect a log backup are also pending until they have been copied to its log. Blocks. Stateless.
+ * Stores gap records in PD, so that they survive a store's crash and ingests do not depend on
+ * external storage. The history holds all gaps, for watches and incremental backups. Gaps that
+ * affect a log backup are also kept as pending until they have been copied to its log. Blocks.
+ * Stateless.
  */
 public record GapBoard(TaskBoard board) {
   static final int HISTORY_RECORDS_MAX = 256;
@@ -31,7 +32,10 @@ public record GapBoard(TaskBoard board) {
 
   private record Stored(String key, ByteString value, GapRecord record) {}
 
-  /** The gaps that end after the timestamp. Old ones may be wider than the changes were. */
+  /**
+   * Returns the gaps that end after the timestamp. Old gaps may have been merged, and so be wider
+   * than the actual changes.
+   */
   public List<LogGap> since(long timestamp) {
     return read(GapRecord.HISTORY).stream()
         .map(stored -> stored.record().gap())
@@ -56,7 +60,7 @@ public record GapBoard(TaskBoard board) {
         List.of(), pending ? List.of(history, edit(GapRecord.PENDING, record)) : List.of(history));
   }
 
-  /** Records a gap that only the log has. */
+  /** Records a gap that affects only the log backup, without adding it to the history. */
   void putPending(GapRecord record) {
     board.commit(List.of(), List.of(edit(GapRecord.PENDING, record)));
   }
@@ -115,7 +119,10 @@ public record GapBoard(TaskBoard board) {
     }
   }
 
-  /** BR can start a task in the past, when its gaps were not made pending. */
+  /**
+   * Copies past gaps to the log. BR can start a task at a past timestamp, and gaps from before the
+   * task existed were not recorded as pending.
+   */
   void copyHistory(ObjectStorage storage, long startTs, LongSupplier timestamps) {
     List<Stored> missed =
         read(GapRecord.HISTORY).stream()

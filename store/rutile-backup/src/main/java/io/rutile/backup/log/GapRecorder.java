@@ -34,12 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records a {@link LogGap} ahead of each write that no stream delivers.
+ * Records a {@link LogGap} before each write that no stream delivers.
  *
  * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log
- * before it publishes a checkpoint. So no crash or leader change lets a checkpoint pass a write
- * whose gap is not in the log. Tasks are read from PD each time, because the store's own view may
- * be seconds old. Thread-safe.
+ * before it publishes a checkpoint. So even after a crash or leader change, a checkpoint cannot
+ * pass a write whose gap is not in the log. Tasks are read from PD each time, because the store's
+ * own view may be seconds old. Thread-safe.
  */
 public final class GapRecorder implements UnloggedWrites {
   private static final Logger LOG = LoggerFactory.getLogger(GapRecorder.class);
@@ -57,7 +57,10 @@ public final class GapRecorder implements UnloggedWrites {
   private final Consumer<LogGap> onRecorded;
   private final AtomicInteger writes = new AtomicInteger();
 
-  /** The late commits that PD does not have yet; null when no task is recording any. */
+  /**
+   * The late commits that are not yet recorded in PD; null unless a background job is recording
+   * them.
+   */
   private final AtomicReference<@Nullable Late> late = new AtomicReference<>();
 
   private record Late(KeyRange range, long commitTs) {}
@@ -125,9 +128,10 @@ public final class GapRecorder implements UnloggedWrites {
   }
 
   /**
-   * A deletion erases locks too. Their transactions may have committed already, and the log would
-   * have only their other keys. So this looks for locks as a read at {@code now} does: a
-   * transaction that it misses commits after {@code now}.
+   * A range deletion also erases locks. Their transactions may already have committed, in which
+   * case the log would have only their other keys. So this checks for locks in the same way as a
+   * read at {@code now}, which guarantees that any transaction that it misses commits after {@code
+   * now}.
    */
   private long oldestOpenCommitTs(KeyRange range, long now) {
     LongAccumulator oldest = new LongAccumulator(Math::min, now);
@@ -164,9 +168,10 @@ public final class GapRecorder implements UnloggedWrites {
   }
 
   /**
-   * Also after a failure: a write whose outcome is undetermined may have been applied. Only a peer
-   * that no longer leads reports that, and the next leader settles the write before it serves a
-   * read. An open gap refuses every watch on its keys, so this retries in the background.
+   * Records the end of the write. This also runs after a failure, because a write with an
+   * undetermined outcome may have been applied. Only a peer that is no longer the leader reports
+   * that outcome, and the next leader settles the write before it serves a read. An open gap blocks
+   * every watch on its keys, so a failure to record the end is retried in the background.
    */
   private void finish(Begun begun) {
     if (!tryFinish(begun, false)) {
@@ -237,7 +242,7 @@ public final class GapRecorder implements UnloggedWrites {
     }
   }
 
-  /** Returns whether PD has them all. */
+  /** Returns whether all late commits are now recorded in PD. */
   private boolean recordLateCommits() {
     Late commits = Objects.requireNonNull(late.get());
     try {

@@ -21,13 +21,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Catches up on the changes that a region had between its checkpoint and the start of its
- * observation, and runs its {@linkplain Rescan rescans}.
+ * Catches up on a region's changes between its checkpoint and the start of its observation, and
+ * runs its {@linkplain Rescan rescans}.
  *
- * <p>When memory is full, a scan closes its cursors and waits for a flush. It counts only once the
- * GC safe point is known not to have passed its start: otherwise it may have missed deletions, and
- * the task has to stop. Regions are scanned round-robin, so one that cannot be read does not starve
- * the others. Owned by: its thread.
+ * <p>When memory is full, a scan closes its cursors and waits for a flush. A scan is accepted only
+ * once the GC safe point is known not to have passed its start timestamp. Otherwise the scan may
+ * have missed deletions, and the task has to stop. Regions are scanned round-robin, so an
+ * unreadable region does not starve the others. Owned by: its thread.
  */
 final class InitialScanner {
   /** How long regions are scanned before one safe point check confirms them all. */
@@ -79,7 +79,8 @@ final class InitialScanner {
     long resumeTs = context.task().resumeTs();
     due.forEach(log -> log.onLogged(resumeTs));
     if (context.health.isFailing(Job.FLUSH)) {
-      // There is nowhere to put the changes, but their loss to GC must be reported at once.
+      // Scanning is pointless while flushes fail, but changes lost to GC must still be reported at
+      // once.
       due.forEach(this::defer);
       checkSafePoint(due.stream().mapToLong(RegionLog::checkpoint).min().orElseThrow());
       return;
@@ -107,8 +108,8 @@ final class InitialScanner {
   }
 
   /**
-   * A range deletion or an unsafe recovery may have erased changes before a scan could log them.
-   * Its gap then reaches back to the checkpoint that the scan started from.
+   * A range deletion or an unsafe recovery may have erased changes before a scan could log them. In
+   * that case, the gap is extended back to the checkpoint that the scan started from.
    */
   private void recordErasedChanges(List<Observation> scans, long oldestStart) {
     if (scans.isEmpty()) {
@@ -174,7 +175,10 @@ final class InitialScanner {
     }
   }
 
-  /** An ordinary prewrite's value is logged now, because its commit will be observed without it. */
+  /**
+   * Logs one change. The value of an ordinary prewrite is logged now, because the commit that is
+   * observed later does not carry it.
+   */
   private boolean deliver(Observation observation, DeltaScanner changes, Change change) {
     if (change.hasLongValue()) {
       if (change instanceof Change.Prewrite open && open.lock().generation() != 0) {

@@ -20,12 +20,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the locks of dead clients in regions whose resolved ts has stalled. Otherwise they would
- * stay until their keys are read, and the checkpoint cannot pass them. A live transaction is left
- * alone and reported as the cause of the lag. Owned by: its thread.
+ * Resolves the locks of dead clients in regions whose resolved ts has stalled. Otherwise these
+ * locks would stay until their keys are read, and would hold back the checkpoint. A live
+ * transaction is left alone and reported as the cause of the lag. Owned by: its thread.
  */
 final class LockSweeper {
-  /** Most transactions end within their first TTL, which is this long. */
+  /** The initial TTL of a lock. Most transactions end within this time. */
   private static final Duration GRACE = Duration.ofSeconds(3);
 
   private static final int LOCKS_READ_MAX = 1 << 16;
@@ -85,7 +85,8 @@ final class LockSweeper {
     for (LockInfo lock : oneLockPerTransaction(log)) {
       long ageMillis =
           TimeStamp.physicalMillis(now) - TimeStamp.physicalMillis(lock.getLockVersion());
-      // Whatever its TTL: the primary may be committed already.
+      // Check the lock even if its TTL has not expired, because the primary may already be
+      // committed.
       boolean resolved = ageMillis > GRACE.toMillis() && context.cluster.resolveLock(lock);
       if (!resolved && alive == null) {
         alive = lock;
@@ -94,7 +95,10 @@ final class LockSweeper {
     return alive;
   }
 
-  /** The oldest transactions first. Only locks that will change a value hold the resolved ts. */
+  /**
+   * Returns one lock per transaction, oldest first. Only locks that will change a value hold back
+   * the resolved ts.
+   */
   private Collection<LockInfo> oneLockPerTransaction(RegionLog log) {
     TreeMap<Long, LockInfo> found = new TreeMap<>();
     try (RegionSnapshot snapshot = context.regions.snapshot(log);

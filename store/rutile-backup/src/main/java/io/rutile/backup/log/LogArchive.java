@@ -36,7 +36,7 @@ public final class LogArchive {
       return info.getCf().equals(Cf.WRITE.wireName());
     }
 
-    /** The file as an apply request names it; the caller adds the keys and timestamps it wants. */
+    /** Describes the file for an apply request. The caller adds the key range and timestamps. */
     public KVMeta.Builder toMeta() {
       KVMeta.Builder meta =
           KVMeta.newBuilder()
@@ -116,8 +116,8 @@ public final class LogArchive {
   }
 
   /**
-   * The writes that bypassed the log and may be missing from a backup at {@code fromTs}, although
-   * the cluster had them at {@code toTs}; the oldest first.
+   * Returns the writes that bypassed the log, oldest first, if they may be missing from a backup at
+   * {@code fromTs} but present in the cluster at {@code toTs}.
    */
   public List<LogGap> gaps(long fromTs, long toTs) {
     Map<Long, GapRecord> records = new TreeMap<>();

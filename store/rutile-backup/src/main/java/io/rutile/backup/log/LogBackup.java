@@ -141,8 +141,8 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * The current session, if PD confirms that its task still exists. Advancers do not say which task
-   * they ask about, and must not be given the checkpoints of its predecessor.
+   * Returns the current session if PD confirms that its task still exists. Advancers do not say
+   * which task they are asking about, so they must not be given the checkpoints of an earlier task.
    */
   private @Nullable TaskContext verifiedContext() {
     TaskContext context = current;
@@ -178,7 +178,10 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return context == null || context.regions.all().isEmpty();
   }
 
-  /** Every commit in the region's range up to the timestamp has been passed to observers. */
+  /**
+   * Called when every commit in the region's range up to the timestamp has been passed to
+   * observers.
+   */
   public void onResolved(Region region, long timestamp) {
     TaskContext context = current;
     RegionLog log = context == null ? null : context.regions.get(region.getId());

@@ -8,7 +8,7 @@ import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
 
 /**
- * A commit record, or the long value that one refers to.
+ * A commit record, or the long value that a commit record refers to.
  *
  * @param cf write or default
  * @param key encoded, with its timestamp

@@ -8,8 +8,8 @@ import java.nio.ByteOrder;
 import java.util.function.Consumer;
 
 /**
- * One change in a data file. There, key and value are each preceded by their length in four bytes,
- * little-endian.
+ * One change in a data file. In the file, the key and the value are each preceded by their length
+ * as four little-endian bytes.
  *
  * @param key encoded, with its timestamp, without the engine's data prefix
  */

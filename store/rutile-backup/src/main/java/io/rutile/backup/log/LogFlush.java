@@ -132,7 +132,10 @@ final class LogFlush {
     }
   }
 
-  /** In key order. One request may write a key twice, and the engine keeps the last. */
+  /**
+   * Sorts the changes by key and keeps the last one for each key. One request may write a key
+   * twice, and the engine keeps the last write.
+   */
   private static List<LogChange> lastOfEachKey(List<LogChange> changes) {
     changes.sort((a, b) -> Bytes.compare(a.key(), b.key())); // stable
     List<LogChange> last = new ArrayList<>(changes.size());

@@ -9,14 +9,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Moves buffered changes to external storage, and then the checkpoints of their regions.
+ * Moves buffered changes to external storage, and then advances the checkpoints of their regions.
  *
- * <p>A batch that fails is retried as it is, and no later one is taken until it succeeds. So
- * batches become durable in order, whatever happens to their regions in the meantime. Owned by: its
- * thread.
+ * <p>A failed batch is retried unchanged, and no later batch is taken until it succeeds. So batches
+ * become durable in order, whatever happens to their regions in the meantime. Owned by: its thread.
  */
 final class LogFlusher {
-  /** Per flush interval, for overdue regions. */
+  /** The maximum number of early flushes for overdue regions per flush interval. */
   private static final int MAX_EARLY_FLUSHES = 10;
 
   private final TaskContext context;
@@ -108,7 +107,8 @@ final class LogFlusher {
     List<Taken> durable = pending;
     pending = List.of();
     durable.forEach(taken -> context.memory.release(taken.bytes()));
-    // Flush events name no task. If this one has been replaced, they would count for its successor.
+    // Flush events do not name their task. If this task has been replaced, they would be attributed
+    // to its successor.
     if (context.tasks.reload(task).isPresent()) {
       durable.forEach(taken -> taken.log().onLogged(taken.reached()));
       signals.publish(durable.stream().map(Taken::log).toList());

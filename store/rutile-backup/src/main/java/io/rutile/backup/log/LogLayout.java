@@ -83,9 +83,9 @@ final class LogLayout {
   }
 
   /**
-   * Each advancer has a file of its own, so a slow one cannot lower the largest. The shared file is
-   * the one that TiDB writes and earlier releases read. Where objects cannot be replaced, as under
-   * a retention policy, each checkpoint gets a new file.
+   * Each advancer writes its own file, so a slow advancer cannot lower the highest checkpoint. The
+   * shared file is the one that TiDB writes and earlier releases read. If objects cannot be
+   * overwritten, as under a retention policy, each checkpoint gets a new file.
    */
   static void raiseCheckpoint(ObjectStorage storage, long storeId, long checkpoint) {
     byte[] content =
@@ -128,9 +128,10 @@ final class LogLayout {
   }
 
   /**
-   * The timestamp up to which the log is complete; 0 if it has no checkpoint yet. The shared file
-   * counts only in logs of earlier releases, because TiDB raises it without regard to gaps. Files
-   * named after a store never count: earlier releases put that store's own checkpoint there.
+   * Returns the timestamp up to which the log is complete, or 0 if it has no checkpoint yet. The
+   * shared file is used only for logs of earlier releases, because TiDB raises it without regard to
+   * gaps. Files named after a store are ignored, because earlier releases wrote that store's own
+   * checkpoint there.
    */
   static long checkpoint(ObjectStorage storage) {
     List<String> names = storage.list(ADVANCER_CHECKPOINTS);

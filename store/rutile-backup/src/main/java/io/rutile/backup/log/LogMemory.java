@@ -5,9 +5,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Accounts for changes from the time they are buffered until they are in external storage. At the
- * limit a flush starts and scans wait. Applied writes cannot wait, so they may use as much again
- * while that flush is in flight. Safe for use by any thread.
+ * Accounts for the memory of changes from the time they are buffered until they are in external
+ * storage. At the limit, a flush starts and scans wait. Applied writes cannot wait, so they may use
+ * up to twice the limit while that flush is in flight. Safe for use by any thread.
  */
 final class LogMemory {
   private static final int OVERDRAFT = 2;
@@ -45,7 +45,10 @@ final class LogMemory {
     return held.get() >= limitBytes.getAsLong();
   }
 
-  /** A scan is waiting for memory, perhaps for more than is left below the limit. */
+  /**
+   * Called by a scan that is waiting for memory. It may need more than is available even though the
+   * limit has not been reached.
+   */
   void requestFlush() {
     flushRequested.set(true);
   }

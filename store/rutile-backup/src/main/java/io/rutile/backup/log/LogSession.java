@@ -63,7 +63,7 @@ final class LogSession {
     }
   }
 
-  /** Publishes this store's problems in PD, and pauses the task after a fatal one. */
+  /** Publishes this store's errors in PD, and pauses the task after a fatal error. */
   void report() {
     StreamBackupError fatal = context.health.fatal();
     StreamBackupError error = context.health.lastError();

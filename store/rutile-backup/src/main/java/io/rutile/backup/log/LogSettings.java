@@ -36,7 +36,7 @@ public record LogSettings(
 
   private static final Duration LAG_MARGIN = Duration.ofSeconds(5);
 
-  /** The checkpoint lag that regular flushes no longer explain. */
+  /** The checkpoint lag beyond which the flush and resolve intervals cannot be the cause. */
   public Duration lagLimit() {
     return flushInterval.plus(resolveInterval).multipliedBy(2).plus(LAG_MARGIN);
   }

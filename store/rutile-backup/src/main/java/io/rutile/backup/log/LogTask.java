@@ -55,7 +55,7 @@ public record LogTask(
         .toList();
   }
 
-  /** Whether an error only explains a lag, while nothing has failed. */
+  /** Whether an error only reports the cause of a lag, as opposed to a failure. */
   public static boolean isStall(StreamBackupError error) {
     return error.getErrorCode().equals(STALL_CODE);
   }

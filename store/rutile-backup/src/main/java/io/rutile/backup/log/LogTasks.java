@@ -149,7 +149,10 @@ record LogTasks(TaskBoard board) {
             new Put(STORAGE_CHECKPOINT + task.name() + "/" + storeId, encode(checkpoint))));
   }
 
-  /** Sets or clears a store's last error, unless the task is paused: that error explains why. */
+  /**
+   * Sets or clears a store's last error. Does nothing if the task is paused, because the existing
+   * error explains the pause.
+   */
   void setError(LogTask task, long storeId, @Nullable StreamBackupError error) {
     String key = lastErrorKey(task, storeId);
     board.commit(

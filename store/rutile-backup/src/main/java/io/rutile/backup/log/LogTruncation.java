@@ -100,8 +100,9 @@ public final class LogTruncation {
 
   /**
    * Values are also needed while their transactions may still commit. The checkpoint cannot pass an
-   * ordinary lock, so those have ended once it has passed the flush. It can pass a pipelined one,
-   * whose values earlier releases logged before the commit.
+   * ordinary lock, so ordinary transactions have ended once the checkpoint has passed the flush. It
+   * can pass the lock of a pipelined transaction, whose values earlier releases logged before the
+   * commit.
    */
   private boolean isNeeded(String path, LogFile file, long keepFromTs) {
     if (file.info().getMaxTs() >= keepFromTs) {
@@ -114,7 +115,7 @@ public final class LogTruncation {
     return !file.holdsCommits() && openUntilTs > checkpoint;
   }
 
-  /** What failed flushes, interrupted truncations and BR's truncation have left behind. */
+  /** Deletes files left behind by failed flushes, interrupted truncations and BR's truncation. */
   private void deleteOrphans(long keepFromTs) {
     for (String object : storage.list(LogLayout.DATA)) {
       long flushTs = LogLayout.flushOf(object).orElse(Long.MAX_VALUE);
@@ -141,7 +142,10 @@ public final class LogTruncation {
     }
   }
 
-  /** The last table before the truncation point is still in force there. */
+  /**
+   * Keeps the last keyspace file before the truncation point, because it is still current at that
+   * point.
+   */
   private void deleteKeyspaces(long untilTs) {
     new TreeSet<>(storage.list(LogLayout.KEYSPACES))
         .headSet(LogLayout.keyspaceFile(untilTs)).reversed().stream()

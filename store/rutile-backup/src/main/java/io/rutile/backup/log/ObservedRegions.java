@@ -155,8 +155,8 @@ final class ObservedRegions {
   }
 
   /**
-   * Whether the task logs this key. Raw keys of API V2 look like long values, but no scan could
-   * recover them, so the log would hold an arbitrary subset.
+   * Whether the task logs this key. Raw keys of API V2 are excluded: they look like long values,
+   * but no scan could recover them, so the log would hold an arbitrary subset.
    */
   boolean isLogged(byte[] key) {
     boolean raw = parts.api() == APIVersion.V2 && key.length > 0 && key[0] == RAW_KEY_PREFIX;

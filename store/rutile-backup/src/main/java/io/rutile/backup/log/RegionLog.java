@@ -8,20 +8,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task's view of one region, during one leadership of this store and one key range.
+ * A task's view of one region, for one period of leadership on this store and one key range.
  *
- * <p>Changes are collected by an {@link Observation}: everything applied since it began, plus what
- * an initial scan finds before that. Only an observation that has lost nothing, and whose scan has
- * completed, can move the checkpoint. One that runs out of memory is cancelled for good, and the
- * next starts from the checkpoint again, so the log may hold a change twice but never misses one.
+ * <p>An {@link Observation} collects the changes: everything applied since it began, plus the
+ * earlier changes that an initial scan finds. An observation can advance the checkpoint only if it
+ * has lost nothing and its scan has completed. An observation that runs out of memory is cancelled
+ * permanently, and the next one starts from the checkpoint again, so the log may hold a change
+ * twice but never misses one.
  *
  * <p>A change is observed before the resolved ts passes it. So the resolved ts that {@link #take}
- * reads covers only changes that it returns or that earlier calls returned.
+ * reads covers only changes returned by that call or by earlier calls.
  *
- * <p>A long value is logged when it is prewritten, except in a pipelined transaction. That may
- * replace the value under the same key and start ts, and a restore applies files in any order. So
- * its commits leave a {@link Rescan}, which reads the final values and holds the checkpoint until
- * it has. The log thus has one value for each key and start ts.
+ * <p>A long value is logged when it is prewritten, except in a pipelined transaction. Such a
+ * transaction may overwrite the value under the same key and start ts, and a restore applies files
+ * in any order. So its commits schedule a {@link Rescan}, which reads the final values and holds
+ * back the checkpoint until it is done. The log thus has one value for each key and start ts.
  *
  * <p>Safe for use by any thread.
  */
@@ -42,7 +43,10 @@ final class RegionLog {
    */
   record Taken(RegionLog log, long reached, List<LogChange> changes, long bytes) {}
 
-  /** The commits after {@code sinceTs} in a range of encoded keys may lack their long values. */
+  /**
+   * A range of encoded keys whose commits after {@code sinceTs} may be missing their long values in
+   * the log.
+   */
   record Rescan(KeyRange keys, long sinceTs) {
     Rescan plus(@Nullable Rescan other) {
       return other == null
@@ -127,7 +131,7 @@ final class RegionLog {
     return taken;
   }
 
-  /** Everything up to the timestamp is durably in the log. */
+  /** Records that everything up to the timestamp is durably in the log. */
   synchronized void onLogged(long timestamp) {
     checkpoint = Math.max(checkpoint, timestamp);
   }
@@ -179,7 +183,7 @@ final class RegionLog {
     private long bytes;
     private boolean scanned;
 
-    /** No transaction that started later has had a value left out. */
+    /** The highest start ts of a transaction whose value was left out of the log. */
     private long pipelinedTs;
 
     private @Nullable Rescan wanted;
@@ -218,7 +222,10 @@ final class RegionLog {
       }
     }
 
-    /** The initial scan has left out a value, whose commit may have been observed already. */
+    /**
+     * Called when the initial scan skips a pipelined value, whose commit may already have been
+     * observed.
+     */
     void onPipelinedLock(byte[] key, long startTs) {
       synchronized (RegionLog.this) {
         pipelinedTs = Math.max(pipelinedTs, startTs);
@@ -226,7 +233,10 @@ final class RegionLog {
       }
     }
 
-    /** An ordinary transaction that started earlier is rescanned too, which does no harm. */
+    /**
+     * This also rescans ordinary transactions that started before the pipelined one, which is
+     * harmless.
+     */
     private void rescanIfPipelined(LogChange change) {
       if (change.hasLongValueUpTo(pipelinedTs)) {
         want(KeyCodec.truncateTimestamp(change.key()), KeyCodec.timestamp(change.key()) - 1);
@@ -244,7 +254,7 @@ final class RegionLog {
       return !scanned ? 0 : outstanding == null ? Long.MAX_VALUE : outstanding.sinceTs();
     }
 
-    /** The initial scan or the rescan has delivered everything up to its snapshot. */
+    /** Called when the initial scan or the rescan has delivered everything up to its snapshot. */
     void onScanned() {
       synchronized (RegionLog.this) {
         scanned = true;

@@ -6,11 +6,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds GC at a task's global checkpoint, from where any region may have to be scanned again.
+ * Holds GC at a task's global checkpoint, since any region may have to be scanned again from that
+ * timestamp.
  *
  * <p>Every store renews the same service safe point for as long as the task runs, whether or not
- * its flushes succeed. It outlives a pause, or an outage of all stores, by its TTL. Owned by: the
- * task watcher.
+ * its flushes succeed. If the task is paused or all stores are down, the safe point stays in effect
+ * for its TTL. Owned by: the task watcher.
  */
 final class SafePointKeeper {
   static final Duration TTL = Duration.ofHours(24);
@@ -54,7 +55,7 @@ final class SafePointKeeper {
     cluster.setServiceSafePoint(serviceId(task), 0, 0);
   }
 
-  /** The start ts keeps a late release from removing the safe point of a successor. */
+  /** Includes the start ts, so that a late release cannot remove the safe point of a later task. */
   private static String serviceId(StreamBackupTaskInfo task) {
     return "backup-stream-" + task.getName() + "-" + Long.toUnsignedString(task.getStartTs());
   }

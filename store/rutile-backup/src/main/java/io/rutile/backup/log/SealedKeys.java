@@ -43,7 +43,10 @@ public final class SealedKeys {
 
   private final Kms.Connector connector;
 
-  /** Oldest first. The settings include the credentials, so no caller gets another's keys. */
+  /**
+   * Oldest first. The settings include the credentials, so a caller cannot get another caller's
+   * keys.
+   */
   private final SequencedMap<MasterKeySettings, Optional<MasterKeySource>> kmsSources =
       new LinkedHashMap<>();
 

@@ -6,7 +6,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Refuses tasks whose log could not be restored. Stores check too, since BR does not. Stateless.
+ * Rejects tasks whose log could not be restored. Stores run these checks too, because BR does not.
+ * Stateless.
  */
 final class TaskChecks {
   /** The offline tiers of Azure and S3. The archive class of GCS is readable at once. */

@@ -57,7 +57,7 @@ final class TaskContext {
     return stopped;
   }
 
-  /** Whether a checkpoint is older than regular flushes explain. */
+  /** Whether a checkpoint is further behind than {@link LogSettings#lagLimit} allows. */
   boolean isLagging(long checkpoint, long nowTs) {
     return TimeStamp.physicalMillis(nowTs) - TimeStamp.physicalMillis(checkpoint)
         > settings().lagLimit().toMillis();

@@ -38,7 +38,7 @@ final class TaskHealth {
   }
 
   /**
-   * @param failure false when the job itself works but has found something to wait for
+   * @param failure false if the job has not failed but is waiting for something
    */
   private record Problem(String message, boolean failure, long sinceMillis) {}
 
@@ -88,8 +88,8 @@ final class TaskHealth {
   }
 
   /**
-   * Returns whether the problem is new. Retries fail with different object names, which does not
-   * count.
+   * Records a problem and returns whether it is new. A recent failure that repeats with a different
+   * message is not new, since retries use different object names.
    */
   private synchronized boolean set(Job job, String message, boolean failure) {
     Problem before = problems.get(job);

@@ -77,7 +77,7 @@ final class TaskWatcher {
         && !stopped);
   }
 
-  /** Any thread. */
+  /** May be called by any thread. */
   void stop() {
     stopped = true;
   }

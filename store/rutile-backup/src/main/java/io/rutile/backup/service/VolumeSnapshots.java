@@ -40,7 +40,10 @@ public final class VolumeSnapshots {
     this.streams = streams;
   }
 
-  /** Two clients would end each other's lease, so a new stream cancels the previous one. */
+  /**
+   * Starts a preparation stream and cancels the previous one, because two clients would end each
+   * other's lease.
+   */
   StreamObserver<PrepareSnapshotBackupRequest> prepare(
       StreamObserver<PrepareSnapshotBackupResponse> call) {
     Preparation preparation = new Preparation(call);

@@ -44,7 +44,10 @@ final class AzureConnection {
     T send(BlobContainerClient container) throws IOException;
   }
 
-  /** One for the process, since the SDK offers no way to close a client and its thread. */
+  /**
+   * One HTTP client for the whole process, since the SDK offers no way to close a client and its
+   * thread.
+   */
   static final class SharedHttp {
     static final HttpClient CLIENT =
         new JdkHttpClientBuilder()

@@ -221,7 +221,10 @@ final class AzureContainer implements ObjectStorage {
             container -> ifPresent(() -> blob(container, name).delete()));
   }
 
-  /** Whether the blob existed. A missing container is a failure, and not an empty storage. */
+  /**
+   * Runs the request and returns whether the blob existed. A missing container is an error rather
+   * than an empty storage.
+   */
   private static boolean ifPresent(Runnable request) {
     try {
       request.run();

@@ -23,7 +23,10 @@ import reactor.core.publisher.Mono;
  * runs a developer's tools. Safe for use by any thread.
  */
 final class AzureIdentity implements TokenCredential {
-  /** Carries an error through the SDK, which would unwrap and retry one that had a cause. */
+  /**
+   * Carries an error through the SDK. It has no cause, because the SDK would unwrap the cause and
+   * retry.
+   */
   static final class Failure extends RuntimeException {
     final StorageException error;
 

@@ -30,7 +30,7 @@ final class AzureOptions {
 
   private AzureOptions() {}
 
-  /** Everything but container and prefix. */
+  /** Parses all options except the container and the prefix. */
   static AzureBlobStorage.Builder parse(String query, Map<String, String> environment) {
     UrlOptions options = new UrlOptions(query, NAMES);
     AzureBlobStorage.Builder azure =

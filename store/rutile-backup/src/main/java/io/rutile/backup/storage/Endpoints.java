@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the {@code endpoint} option of an object store, which is empty for the cloud's own. User
- * info and the query are dropped, and errors never quote them. Stateless.
+ * Parses the {@code endpoint} option of an object store, which is empty for the provider's default
+ * endpoint. User info and the query are dropped, and errors never quote them. Stateless.
  */
 final class Endpoints {
   private static final Pattern ENDPOINT =

@@ -81,7 +81,7 @@ final class GcsCredentials {
 
   /**
    * A credential source is a file, URL or program whose output the library sends to another URL. A
-   * caller must not choose those for a store.
+   * caller must not be able to choose these on a store.
    */
   private static boolean hasCredentialSource(Map<?, ?> json) {
     return json.get("credential_source") != null

@@ -17,7 +17,7 @@ final class GcsOptions {
 
   private GcsOptions() {}
 
-  /** Everything but bucket and prefix. */
+  /** Parses all options except the bucket and the prefix. */
   static GCS.Builder parse(String query, Map<String, String> environment) {
     UrlOptions options = new UrlOptions(query, NAMES);
     Endpoints.validate(options.text("endpoint"));
@@ -34,7 +34,7 @@ final class GcsOptions {
     return parse("", environment).getCredentialsBlob();
   }
 
-  /** Errors omit the name, which may be the credentials themselves, pasted in its place. */
+  /** Errors omit the file name, because a user may have pasted the credentials in its place. */
   private static String read(String file) {
     String problem;
     try {

@@ -43,7 +43,10 @@ public final class LocalFolder implements ObjectStorage {
     requireRoot();
   }
 
-  /** An unmounted or moved root must not look like an empty storage, nor be created again. */
+  /**
+   * An unmounted or moved root directory must not look like an empty storage, and must not be
+   * recreated.
+   */
   private void requireRoot() {
     if (!Files.isDirectory(root)) {
       throw noDirectory(root);

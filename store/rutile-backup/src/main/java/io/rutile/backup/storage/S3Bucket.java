@@ -113,8 +113,9 @@ final class S3Bucket implements ObjectStorage {
   }
 
   /**
-   * S3 may reject an upload by closing the connection, which hides the reason. A request without a
-   * body finds the bucket's region, or an expired token, beforehand.
+   * Sends a request without a body before the first large upload. S3 may reject an upload by
+   * closing the connection, which hides the reason, so this discovers the bucket's region or an
+   * expired token beforehand.
    */
   private void probe(String name) {
     connection.call(
@@ -137,7 +138,10 @@ final class S3Bucket implements ObjectStorage {
     return value.isEmpty() ? null : value;
   }
 
-  /** Buckets with Object Lock require it. Only directory buckets do not support it. */
+  /**
+   * Computes the Content-MD5 header, which buckets with Object Lock require. Only directory buckets
+   * do not support it.
+   */
   private @Nullable String md5(ContentStreamProvider content) {
     if (s3.getBucket().endsWith("--x-s3")) {
       return null;

@@ -82,7 +82,10 @@ final class S3Connection implements AutoCloseable {
     return (endpoint == null ? builder : builder.endpointOverride(endpoint)).build();
   }
 
-  /** Amazon's, or the one that {@code AWS_ENDPOINT_URL_STS} names: never the bucket's endpoint. */
+  /**
+   * Uses Amazon's STS, or the one that {@code AWS_ENDPOINT_URL_STS} names, but never the bucket's
+   * endpoint.
+   */
   private static StsClientBuilder tokenService(Region region) {
     return StsClient.builder().httpClientBuilder(http()).region(region);
   }
@@ -125,7 +128,10 @@ final class S3Connection implements AutoCloseable {
     }
   }
 
-  /** A client for the bucket's region, if the request failed for being sent to another one. */
+  /**
+   * Returns a client for the bucket's region if the request failed because it was sent to the wrong
+   * region.
+   */
   private Optional<S3Client> inBucketRegion(S3Client used, AwsServiceException failure) {
     // Other providers may report a region that they do not accept.
     boolean discovers =

@@ -41,7 +41,7 @@ final class S3Options {
     options = new UrlOptions(query, NAMES);
   }
 
-  /** Everything but bucket and prefix. */
+  /** Converts all options except the bucket and the prefix. */
   S3.Builder toS3(String scheme, Map<String, String> environment) {
     S3.Builder s3 =
         S3.newBuilder()

@@ -23,7 +23,10 @@ public final class Secrets {
     return TOKEN.matcher(masked).replaceAll(MASK);
   }
 
-  /** Stands in for a library's exception as a cause: its class and stack, but none of its text. */
+  /**
+   * Returns a substitute cause for a library's exception, with its class name and stack trace but
+   * not its message.
+   */
   static IOException withoutMessage(Exception failure) {
     IOException cause = new IOException(failure.getClass().getName());
     cause.setStackTrace(failure.getStackTrace());

@@ -33,7 +33,9 @@ public final class StorageCache implements StorageOpener {
     return client;
   }
 
-  /** Drops the clients and their credentials. One that is in use closes with its last user. */
+  /**
+   * Drops the clients and their credentials. A client that is in use is closed by its last user.
+   */
   public synchronized void clear() {
     clients.values().forEach(Shared::close);
     clients.clear();

@@ -94,7 +94,7 @@ public final class StorageUrl {
 
   /**
    * Parses the URL of a log backup task. The task would outlive temporary AWS credentials from the
-   * environment, so they are left out and each machine uses its own.
+   * environment, so they are left out and each machine uses its own credentials.
    */
   public static StorageBackend parseForTask(String text, Map<String, String> environment) {
     Map<String, String> lasting = new HashMap<>(environment);

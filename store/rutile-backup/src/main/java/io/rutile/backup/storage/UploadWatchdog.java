@@ -12,9 +12,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Ends an upload that the server has stopped reading. Sockets have no write timeout, but
- * interrupting a virtual thread closes the socket that it is blocked on, even under TLS. A slow
- * upload may take any time. For one upload at a time.
+ * Aborts an upload that the server has stopped reading. Sockets have no write timeout, but
+ * interrupting a virtual thread closes the socket that it is blocked on, even under TLS. An upload
+ * that keeps making progress has no time limit. Handles one upload at a time.
  */
 final class UploadWatchdog {
   private final Duration timeout;

@@ -34,8 +34,9 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       Context.keyWithDefault("cdc-headers", new Metadata());
 
   /**
-   * Marks the stream of a watch. It is not among the features because TiKV refuses unknown ones.
-   * The response echoes it, which tells the client that it may send {@code NotifyTxnStatus}.
+   * Marks the stream of a watch. This is a separate header because TiKV rejects unknown features.
+   * The response echoes the header, which tells the client that it may send {@code
+   * NotifyTxnStatus}.
    */
   private static final Metadata.Key<String> WATCH =
       Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
@@ -143,7 +144,9 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       close();
     }
 
-    /** A half-close ends the stream, as in TiKV. TiCDC probes each connection with an empty one. */
+    /**
+     * A half-close ends the stream, as in TiKV. TiCDC probes each connection with an empty stream.
+     */
     @Override
     public void onCompleted() {
       unregister.run();
@@ -167,7 +170,8 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
         readNextRequest();
       }
       writing.set(false);
-      // An event that arrived after the last poll found this thread still writing.
+      // An event that arrived after the last poll did not start a writer, because this thread was
+      // still writing.
       if (connection.hasNext()) {
         write();
       }

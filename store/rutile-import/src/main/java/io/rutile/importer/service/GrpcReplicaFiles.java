@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@link ReplicaFiles} over the {@code Upload} RPC. A store refuses a file that it already has, so
- * an empty upload with a wrong checksum asks whether it does. Safe for use by any thread.
+ * {@link ReplicaFiles} over the {@code Upload} RPC. A store rejects an upload of a file that it
+ * already has, so an empty upload with a wrong checksum serves as a probe for the file. Safe for
+ * use by any thread.
  */
 final class GrpcReplicaFiles implements ReplicaFiles {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcReplicaFiles.class);
@@ -34,7 +35,7 @@ final class GrpcReplicaFiles implements ReplicaFiles {
   private static final Duration SEND_TIMEOUT = Duration.ofMinutes(5);
   private static final int CHUNK_BYTES = 256 << 10;
 
-  /** The CRC-32 of no bytes is 0. */
+  /** Never matches an empty upload, whose CRC-32 is 0. */
   private static final int WRONG_CRC = 1;
 
   private final ImportRuntime.Peers peers;

@@ -57,7 +57,7 @@ public final class PolicyWatch implements AutoCloseable {
         .exceptionally(PolicyWatch::offIfUnsupported);
   }
 
-  /** A PD too old to have the call has no policy either. */
+  /** A PD that is too old to support the RPC has no access policy. */
   private static Policy offIfUnsupported(Throwable failure) {
     if (failure.getCause() instanceof PdException cause
         && cause.kind() == PdException.Kind.UNIMPLEMENTED) {

@@ -143,7 +143,10 @@ public final class StoreRequestFilter implements RequestFilter {
     }
   }
 
-  /** With a foreign primary, resolving these locks would act on another tenant's key. */
+  /**
+   * Also checks the primary key. If it belonged to another tenant, resolving these locks would act
+   * on that tenant's key.
+   */
   private static void checkLocking(Caller tenant, List<Mutation> mutations, ByteString primary) {
     TenantKeys keys = writable(tenant);
     for (Mutation mutation : mutations) {

@@ -21,10 +21,13 @@ public final class StoreTransactions implements Transactions {
   private static final Logger LOG = LoggerFactory.getLogger(StoreTransactions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** Further requests are dropped, and their readers retry. */
+  /** Requests beyond this limit are dropped, and their readers retry. */
   private static final int MAX_IN_FLIGHT = 64;
 
-  /** So that a primary whose prewrite is still in flight is not rolled back. */
+  /**
+   * A TTL that never expires, so that a primary whose prewrite is still in flight is not rolled
+   * back.
+   */
   private static final long UNEXPIRED_TTL_MILLIS = Long.MAX_VALUE / 2;
 
   public record Parts(ConcurrencyManager concurrency, Cluster cluster) {}

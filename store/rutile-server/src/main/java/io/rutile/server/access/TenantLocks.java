@@ -13,12 +13,13 @@ import io.rutile.rpc.access.KeySet;
 import java.util.List;
 
 /**
- * Lets a tenant resolve the locks that it meets, and no others.
+ * Lets a tenant resolve the locks that it encounters, and no others.
  *
- * <p>A reader must learn the outcome of a transaction whose lock is in its way, so it may check the
- * status, even at a primary that it cannot read. But a store takes the outcome in ResolveLock on
- * trust, so only a writer's request has an effect. Readers pass the outcome with their next read
- * instead, and the lock stays for its owner, the next writer or GC.
+ * <p>A reader must learn the outcome of a transaction whose lock blocks it, so it may check the
+ * transaction's status, even at a primary key that it cannot read. But a store trusts the outcome
+ * given in a ResolveLock request, so that request takes effect only for a tenant with write access.
+ * Readers instead pass the outcome with their next read, and the lock is left to its owner, the
+ * next writer or GC.
  */
 final class TenantLocks {
   /** The shortest TTL that clients give a lock by default. */
@@ -32,15 +33,16 @@ final class TenantLocks {
     this.transactions = transactions;
   }
 
-  /** Without write access, it rolls back only a transaction that has really expired. */
+  /** A tenant without write access can roll back a transaction only if it has really expired. */
   CheckTxnStatusRequest confine(Caller tenant, CheckTxnStatusRequest check) {
     if (TenantKeys.writable(tenant).contains(check.getPrimaryKey())) {
       return check;
     }
     TenantKeys.related(tenant).require(check.getPrimaryKey());
     if (check.getForceSyncCommit()) {
-      // The claim that an async commit fell back to 2PC could roll back one that has succeeded.
-      // The store checks the secondaries itself, and the reader finds the outcome when it retries.
+      // A false claim that an async commit fell back to 2PC could roll back a committed
+      // transaction. So the store checks the secondaries itself, and the reader finds the outcome
+      // when it retries.
       transactions.resolve(check.getPrimaryKey(), check.getLockTs());
     }
     long now = TimeStamp.compose(transactions.tsoMillis(), 0);
@@ -54,7 +56,10 @@ final class TenantLocks {
         .build();
   }
 
-  /** This rolls back a transaction that has yet to lock a key. Clients wait for its TTL first. */
+  /**
+   * This request rolls back a transaction that has not yet locked one of the keys. Clients send it
+   * only after the transaction's TTL has expired.
+   */
   CheckSecondaryLocksRequest confine(Caller tenant, CheckSecondaryLocksRequest check) {
     TenantKeys.related(tenant).require(check.getKeysList());
     if (!isOld(check.getStartVersion())) {
@@ -65,8 +70,8 @@ final class TenantLocks {
   }
 
   /**
-   * A reader from the future waits for the lock: pushing min_commit_ts would stall the writer until
-   * that time.
+   * A reader whose timestamp is in the future must wait for the lock, because pushing min_commit_ts
+   * would stall the writer until that time.
    */
   private boolean isAhead(long callerStartTs) {
     return !TimeStamp.isMax(callerStartTs)
@@ -86,7 +91,8 @@ final class TenantLocks {
     TenantKeys writable = TenantKeys.writable(tenant);
     TenantKeys.related(tenant).require(resolve.getKeysList());
     List<ByteString> keys = resolve.getKeysList().stream().filter(writable::contains).toList();
-    // A request without keys covers its whole region, so one that lost them all must cover nothing.
+    // A request without keys covers its whole region. If all of its keys were filtered out, it must
+    // cover nothing instead.
     KeySet scope = resolve.getKeysCount() == 0 ? writable.allowed() : KeySet.NONE;
     return resolve.toBuilder().clearKeys().addAllKeys(keys).setScope(ranges(scope)).build();
   }

@@ -19,10 +19,10 @@ import java.util.function.LongFunction;
 /**
  * Narrows a tenant's scans to its readable keys.
  *
- * <p>Refusing every scan that reaches too far would break ordinary programs, which scan from a
- * prefix with no upper bound. Their client then walks on through the remaining regions, starting
- * each request at a region boundary. Those requests return nothing. Any other scan that has no
- * readable key is refused.
+ * <p>Rejecting every scan that extends beyond them would break ordinary programs, which scan from a
+ * prefix with no upper bound. The client of such a program continues through the remaining regions,
+ * starting each request at a region boundary. Those requests return nothing. Any other scan that
+ * has no readable key is rejected.
  */
 final class TenantScans {
 
@@ -84,7 +84,7 @@ final class TenantScans {
     KeyRange inRegion = range.intersection(region.orElse(KeyRange.ALL));
     List<KeyRange> parts = keys.allowed().within(inRegion);
     if (parts.size() > 1) {
-      // Serving only the first would tell the client that the region has no more keys.
+      // Serving only the first part would tell the client that the region has no more keys.
       throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");
     }
     return Bounds.of(
@@ -111,7 +111,7 @@ final class TenantScans {
     return Arrays.equals(scan.start.toByteArray(), scan.reverse ? region.end() : region.start());
   }
 
-  /** An empty range where the scan starts, since it must start in its region. */
+  /** Returns an empty range at the scan's start, since a scan must start inside its region. */
   private static KeyRange nothingAt(KeyRange range, boolean reverse) {
     byte[] start = reverse && range.end().length > 0 ? range.end() : range.start();
     byte[] key = start.length > 0 ? start : Bytes.next(start);

@@ -114,7 +114,10 @@ public final class LiveConfig implements OnlineConfig {
     }
   }
 
-  /** As in TiKV, a change that cannot be saved stays: TiDB Operator mounts the file read-only. */
+  /**
+   * As in TiKV, a change stays in effect even if it cannot be saved, because TiDB Operator mounts
+   * the file read-only.
+   */
   private void save(Path target, TikvConfig changed, Set<String> keys) {
     Map<String, String> lines = new LinkedHashMap<>();
     keys.forEach(key -> lines.put(key, mapper.toml(changed, key)));

@@ -190,7 +190,8 @@ public record TikvConfig(
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
     items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
     items.put("server.grpc-concurrency", String.valueOf(eventLoops(cores)));
-    // On two cores, one thread sends a transaction's entries in one frame and one sync.
+    // On two cores, use one thread, which sends a transaction's entries in one frame and with one
+    // sync.
     int storeLoops = cores <= 2 ? 1 : Math.clamp(cores / 4, 2, 16);
     items.put("raftstore.store-pool-size", String.valueOf(storeLoops));
     items.put(

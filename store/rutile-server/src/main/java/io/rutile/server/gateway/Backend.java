@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A store or PD member that calls are forwarded to.
  *
- * <p>Clients abandon a dead store when its address fails a health check, but their checks reach the
- * gateway and name no store. So the gateway runs the checks for them.
+ * <p>Clients abandon a dead store when its address fails a health check. Behind the gateway, those
+ * checks reach the gateway instead and do not identify a store, so the gateway runs the health
+ * checks for the clients.
  *
  * <p>Thread-safe, except for {@link #heldBytes}.
  */
@@ -101,7 +102,7 @@ final class Backend {
     boolean follower =
         target.storeId() == 0 && String.valueOf(status.getDescription()).contains("not leader");
     if (follower) {
-      channels.reconnect(target); // It may have taken over the leader's IP address.
+      channels.reconnect(target); // The follower may have taken over the leader's IP address.
     }
     if (follower || status.getCode() == Status.Code.UNAVAILABLE) {
       onSuspected.run();
@@ -137,8 +138,8 @@ final class Backend {
     }
 
     /**
-     * A store that is busy or rejects the gateway counts as up: it can report that to callers
-     * itself.
+     * A store that is busy or rejects the gateway counts as up, because it can report those errors
+     * to callers itself.
      */
     @Override
     public void onError(Throwable failure) {
@@ -194,7 +195,10 @@ final class Backend {
       };
     }
 
-    /** gRPC's own descriptions would seem to concern the caller's connection. */
+    /**
+     * Rewords gRPC's error descriptions, which would otherwise appear to be about the caller's own
+     * connection.
+     */
     private Status explain(Status status) {
       String text = String.valueOf(status.getDescription());
       if (text.contains("gRPC message exceeds maximum size")) {

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param stub the placeholder for an oversized request, otherwise null
  */
 record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullable Stub stub) {
-  /** Far above any client's batches. It bounds the objects and refusals that a frame turns into. */
+  /**
+   * Far above the batch size of any client. It bounds the number of objects and error responses
+   * that one frame can produce.
+   */
   static final int PER_FRAME_MAX = 1 << 15;
 
   // The tags are the same in requests and responses.
@@ -32,7 +35,10 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
   private static final int ID = 2 << 3 | WireFormat.WIRETYPE_VARINT;
   private static final int PACKED_IDS = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  /** Each item is a copy, so that one that has to wait does not pin its frame. */
+  /**
+   * Splits a frame into items. Each item is a copy, so that a queued item does not keep the whole
+   * frame in memory.
+   */
   static List<BatchItem> split(byte[] frame) throws IOException {
     List<Long> ids = ids(frame);
     List<BatchItem> items = new ArrayList<>(ids.size());
@@ -119,7 +125,10 @@ record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullab
     return frame;
   }
 
-  /** A command that has no region error gets an empty item, which is a transport error. */
+  /**
+   * Builds the error response. A command whose response has no region error field gets an empty
+   * item, which clients treat as a transport error.
+   */
   Response refusal(Error error) {
     FieldDescriptor field = Response.getDescriptor().findFieldByNumber(command);
     Message response = field == null ? null : Messages.withError(field.getMessageType(), error);

@@ -47,7 +47,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private static final int FRAME_BYTES = 256 << 10;
   private static final int FRAME_ITEMS = 128;
 
-  /** Passed on to the client, since a new stream would fail in the same way. */
+  /** Statuses that are passed on to the client, since a new stream would fail in the same way. */
   private static final Set<Status.Code> FINAL =
       Set.of(
           Status.Code.PERMISSION_DENIED,
@@ -159,7 +159,8 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   @Override
   public void onReady() {
     resume();
-    // As tasks, since a branch may deliver its last response at once and so end the stream.
+    // Run these as separate tasks, since a branch may deliver its last response immediately and end
+    // the stream.
     branches.values().forEach(branch -> loop.execute(branch.proxy::onReady));
   }
 
@@ -194,8 +195,9 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   }
 
   /**
-   * The part of the client's stream that is for one store, presented to {@code CallProxy} as a call
-   * of its own. The proxy asks for a frame only once it is connected. It may call from any thread.
+   * The part of the client's stream that goes to one store, presented to {@code CallProxy} as a
+   * separate call. The proxy requests a frame only once it is connected, and may call this object
+   * from any thread.
    */
   private final class Branch extends SimpleForwardingServerCall<byte[], byte[]> {
     private final Backend store;

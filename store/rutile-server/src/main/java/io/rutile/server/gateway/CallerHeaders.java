@@ -11,8 +11,9 @@ import java.util.List;
 import javax.net.ssl.SSLSession;
 
 /**
- * Drops the headers with which a caller could pose as another or pick a further hop, and adds the
- * names in its certificate, so that each server applies its own rules to the caller. Stateless.
+ * Drops the headers that would let a caller impersonate another caller or choose a further hop.
+ * Adds the names in the caller's certificate, so that each server applies its own rules to that
+ * caller. Stateless.
  */
 final class CallerHeaders implements ServerInterceptor {
   private static final List<Metadata.Key<String>> DROPPED =

@@ -7,9 +7,10 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Gives each client connection an onward connection of its own while it has calls open. Servers
- * limit streams and unread responses by connection, so clients that shared one would be refused for
- * each other. The lowest free number is reused, which keeps the pool small and warm. Thread-safe.
+ * Gives each client connection its own onward connection while it has calls open. Servers limit
+ * streams and unread responses per connection, so clients that shared a connection could be
+ * rejected because of each other's load. The lowest free number is reused, which keeps the pool
+ * small and warm. Thread-safe.
  */
 final class ConnectionLeases {
   private record Lease(int number, int calls) {}

@@ -39,8 +39,9 @@ public final class Gateway implements AutoCloseable {
   private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
 
   /**
-   * @param listen port 0 picks a free one
-   * @param advertised {@code host:port} for clients; null for the one that each has dialed
+   * @param listen port 0 picks a free port
+   * @param advertised the {@code host:port} to give to clients; null to use the address that each
+   *     client dialed
    */
   public record Config(
       HostPort listen,
@@ -133,8 +134,9 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Half of the direct memory, which by default equals the heap. Messages arrive in pooled buffers
-   * and leave in unpooled ones, and the pool keeps its memory meanwhile.
+   * Limits network buffers to half of the direct memory, which by default equals the heap size.
+   * Messages arrive in pooled buffers and leave in unpooled ones, and the pool keeps its memory
+   * meanwhile.
    */
   private static NetworkBuffers networkBuffers() {
     return new NetworkBuffers(Runtime.getRuntime().maxMemory() / 2, Clock.system());

@@ -26,8 +26,8 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages as the gateway sees them: bytes, of which it reads only the fields that route them. A
- * message therefore takes no more memory than on the wire. Stateless.
+ * Helpers for messages that the gateway handles as raw bytes, reading only the fields needed for
+ * routing. A message therefore takes no more memory than on the wire. Stateless.
  */
 final class Messages {
   /** The same field in every request to a store. */
@@ -105,8 +105,9 @@ final class Messages {
   }
 
   /**
-   * Sends every client to another peer or back to PD, after a short backoff. On {@code
-   * StoreNotMatch}, client-go would close the connections that all its stores share.
+   * NotLeader makes every client try another peer or ask PD, after a short backoff. {@code
+   * StoreNotMatch} is not used, because client-go would close the connections that all its stores
+   * share.
    */
   static Error notLeader(String reason) {
     return Error.newBuilder()

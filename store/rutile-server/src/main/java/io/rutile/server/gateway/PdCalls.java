@@ -31,9 +31,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards clients' calls to PD's leader, and puts the gateway's address into the responses that
- * name servers. That address is the call's {@code :authority}, the one that the client has dialed,
- * since the gateway cannot know the near end of a port-forward. Clients see a PD with one member.
+ * Forwards clients' calls to the PD leader, and substitutes the gateway's address in responses that
+ * name servers. It uses the call's {@code :authority}, which is the address that the client dialed,
+ * since the gateway cannot know the client's end of a port-forward. Clients see a PD with one
+ * member.
  *
  * @param advertised overrides the authority
  */

@@ -31,8 +31,9 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
       "the gateway's memory for this store's requests is full (RUTILE_HEAP); retry later";
 
   /**
-   * These get a transport error even if they were not sent. The Rust client judges a commit by its
-   * last attempt alone, so a region error would hide that an earlier one has an unknown outcome.
+   * These RPCs get a transport error even if the request was not sent. The Rust client judges a
+   * commit by its last attempt alone, so a region error would hide that an earlier attempt has an
+   * unknown outcome.
    */
   private static final Set<String> DECIDING = Set.of("KvPrewrite", "KvCommit");
 

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * PD's leader and the stores that PD lists, which are all that the gateway forwards to. It polls
- * once a second, and on every tick while calls fail. While PD is down, the last list stays in use.
+ * Tracks the PD leader and the stores that PD lists, which are the only servers that the gateway
+ * forwards to. It polls once a second, and on every tick while calls are failing. While PD is down,
+ * the last list stays in use.
  *
  * <p>Thread-safe; lookups never wait.
  */
@@ -61,7 +62,10 @@ final class Topology {
     return topology;
   }
 
-  /** During an election, the last leader, whose refusal makes clients retry. */
+  /**
+   * Returns the PD leader. During an election this is the previous leader, whose error makes
+   * clients retry.
+   */
   synchronized Backend pdLeader() {
     String address = pd.leaderAddress();
     if (!address.isEmpty() && !address.equals(leader.target.address())) {

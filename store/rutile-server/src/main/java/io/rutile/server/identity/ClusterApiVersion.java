@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The API version that all stores of a cluster must have. It decides how values are stored, so a
- * store with another one misreads what it is sent, and its compactions delete it. The first store
- * to ask records its own in PD. Stateless.
+ * The API version that all stores of a cluster must have. It determines how values are stored, so a
+ * store with a different version misreads the data that it receives, and its compactions delete
+ * that data. The first store to check records its version in PD. Stateless.
  */
 public final class ClusterApiVersion {
   public static final String KEY = "/rutile/stores/api-version";
@@ -20,9 +20,10 @@ public final class ClusterApiVersion {
   private ClusterApiVersion() {}
 
   /**
-   * @param isMember whether the store has joined before. It is not refused then, since its regions
-   *     may need it for a quorum.
-   * @param others the version of the existing stores, for clusters whose release recorded none
+   * @param isMember whether the store has joined before. A member is never refused, since its
+   *     regions may need it for a quorum.
+   * @param others supplies the version of the existing stores, for clusters whose release did not
+   *     record one
    * @throws StoreRefusedException if a new store's version differs from the cluster's
    */
   public static void check(

@@ -16,12 +16,13 @@ import org.slf4j.LoggerFactory;
  * entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
  *
  * <p>A running store increments its generation every {@link #INTERVAL}, first on disk and then in
- * PD, so the disk is never behind PD unless it was replaced by a copy. That is checked before any
- * peer starts. A copy may be too recent to be behind; if it starts at another location, it waits to
- * see whether the original is still incrementing. If two processes run nonetheless, the one that
- * finds the other's generation in PD stops.
+ * PD, so the disk is never behind PD unless it was replaced by a copy. This is checked before any
+ * peer starts. A very recent copy may not be behind yet, so a store that starts at a new location
+ * waits to see whether the original is still incrementing. If two processes run nonetheless, the
+ * one that finds the other's generation in PD stops.
  *
- * <p>PD's record may be lost or stale, and the disk may have none. Both only weaken the check.
+ * <p>PD's record may be lost or stale, and the disk may have no generation. Either case only
+ * weakens the check.
  *
  * <p>Used by one thread at a time; methods block.
  */
@@ -78,7 +79,10 @@ public final class DiskGeneration {
   private final Clock clock;
   private final String key;
 
-  /** The last generation that PD is known to have had; the disk has this one or the next. */
+  /**
+   * The last generation that PD is known to have recorded. The disk has this generation or the
+   * next.
+   */
   private long confirmed;
 
   private @Nullable String recorded;

@@ -11,11 +11,12 @@ import java.util.Optional;
 
 /**
  * Ties a store's directories together, since each may be a mount point that hides an older copy.
- * Every successful start writes a higher number to all of them, the data directory last. One that
- * is behind the data directory is therefore not the one that the store last ran with.
+ * Every successful start writes a higher number to all directories, and to the data directory last.
+ * A directory whose number is behind the data directory's is therefore not the one that the store
+ * last ran with.
  *
- * <p>This is separate from {@link DiskGeneration}, which covers the data directory itself, so that
- * it stays valid across a downgrade. Used by the thread that starts the store.
+ * <p>{@link DiskGeneration} covers the data directory itself. The stamps are separate from it so
+ * that they stay valid across a downgrade. Used by the thread that starts the store.
  */
 public final class StartStamps {
   public static final String NAME = "last-start";
@@ -62,7 +63,10 @@ public final class StartStamps {
     return proven;
   }
 
-  /** The store that last ran here, if that was another one of this cluster; 0 otherwise. */
+  /**
+   * Returns the ID of the store that last ran here if it was a different store of this cluster, and
+   * otherwise 0.
+   */
   public long predecessorId() throws IOException {
     return read(dataDirectory)
         .filter(stamp -> stamp.clusterId == clusterId && stamp.storeId != storeId)

@@ -171,10 +171,10 @@ public final class JoinCheck {
   }
 
   /**
-   * The version that this store should report to PD. PD rejects stores below the cluster version,
-   * and raises that to the version of the oldest store. TiKV stores must be able to restart, so in
-   * a mixed cluster this store reports the oldest version. It also never raises the cluster version
-   * above PD's own, which would make PD ask for an upgrade.
+   * Returns the version that this store should report to PD. PD rejects stores below the cluster
+   * version, and raises the cluster version to that of the oldest store. TiKV stores must be able
+   * to restart, so in a mixed cluster this store reports the oldest version. It also never raises
+   * the cluster version above PD's own version, which would make PD ask for an upgrade.
    *
    * @param pd the version of the oldest PD member; null if none reports one
    */

@@ -26,7 +26,10 @@ final class TikvSettings {
     return new TikvSettings(JsonPage.read(statusAddress, "/config", tls));
   }
 
-  /** This store's incompatibilities with a Rutile store, each worded to follow "store N". */
+  /**
+   * Returns this TiKV store's incompatibilities with a Rutile store, each as a phrase that follows
+   * "store N" in a message.
+   */
   List<String> obstacles(SharedSettings own) {
     List<String> obstacles = new ArrayList<>();
     String engine = text("/storage/engine", "raft-kv");

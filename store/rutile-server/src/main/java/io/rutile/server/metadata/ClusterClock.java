@@ -6,9 +6,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock that TTLs are measured by. Where the store's clock and PD's disagree, either may be the
- * wrong one, so keys expire by the earlier and get their expiry from the later. One wrong clock
- * then makes keys live longer, never shorter. Nothing expires until PD has answered. Thread-safe.
+ * The clock that TTLs are measured by. If the store's clock and PD's clock disagree, either may be
+ * wrong. So expiry is checked against the earlier time, and new expiry times are computed from the
+ * later time. One wrong clock then makes keys live longer, never shorter. Nothing expires until PD
+ * has answered. Thread-safe.
  */
 public final class ClusterClock implements TtlClock {
   /** After a change of leader, timestamps run ahead of PD's clock by nearly this much. */

@@ -28,10 +28,10 @@ public final class KeptMetadata {
 
   private static final Logger LOG = LoggerFactory.getLogger(KeptMetadata.class);
 
-  /** Covers the age of a timestamp when it arrived, and a change of leader after it. */
+  /** Allows for the age of a timestamp on arrival, and for a later change of PD leader. */
   private static final long SLACK_MILLIS = 4_000;
 
-  /** Covers the time that a store can have run after it last wrote the file. */
+  /** Allows for the time that a store may have run after it last wrote the file. */
   private static final long UNSAVED_MILLIS = 15_000;
 
   private final Path file;
@@ -57,7 +57,10 @@ public final class KeptMetadata {
     this.lastSyncNanos = clock.monotonicNanos();
   }
 
-  /** A file that is missing or corrupt is an empty copy, which the next contact with PD fills. */
+  /**
+   * Loads the copy. A missing or corrupt file yields an empty copy, which is filled at the next
+   * contact with PD.
+   */
   public static KeptMetadata load(Path dataDirectory, Clock clock) {
     KeptMetadata kept = new KeptMetadata(dataDirectory.resolve(FILE), clock);
     try {
@@ -85,7 +88,7 @@ public final class KeptMetadata {
     pairs = copy.pairs();
   }
 
-  /** Sets the store's cluster, and drops any metadata of another one. */
+  /** Sets the store's cluster, and drops any metadata of a different cluster. */
   public synchronized void join(long cluster) {
     if (clusterId != cluster) {
       MetadataCopy.Seen nothing = new MetadataCopy.Seen(0, 0, 0, 0, 0);

@@ -12,9 +12,9 @@ import io.rutile.rpc.http.Router;
 import io.rutile.rpc.metadata.MetadataCopy;
 
 /**
- * Serves a store's copy of PD's metadata, also while the store waits for a PD that has to be
- * rebuilt from it. The status port has no access policy then, so the one in the copy decides who
- * may read it. Thread-safe.
+ * Serves a store's copy of PD's metadata, even while the store is waiting for a PD that has to be
+ * rebuilt from that copy. The status port has no access policy at that stage, so the policy in the
+ * copy decides who may read it. Thread-safe.
  */
 public final class MetadataRoute {
   private final KeptMetadata kept;

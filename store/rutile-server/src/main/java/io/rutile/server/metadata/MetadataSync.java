@@ -27,11 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a store's {@link KeptMetadata} and {@link ClusterClock} current.
+ * Keeps a store's {@link KeptMetadata} and {@link ClusterClock} up to date.
  *
- * <p>A PD that has lost history must not overwrite the only record of it. The store then hands its
- * copy to PD, and follows PD again only after PD has merged it. With TiKV's PD or an earlier
- * release, which publish no history, only the clock is kept.
+ * <p>A PD that has lost history must not overwrite the only record of that history. So the store
+ * hands its copy to such a PD, and follows PD again only after PD has merged the copy. TiKV's PD
+ * and earlier releases publish no history, so with them only the clock is updated.
  *
  * <p>Used by one thread at a time; methods block.
  */
@@ -41,10 +41,12 @@ public final class MetadataSync {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataSync.class);
   private static final Duration SAVE_INTERVAL = Duration.ofSeconds(10);
 
-  /** Large metadata is read less often, so that it costs PD no more than this for each store. */
+  /** Large metadata is read less often, so that each store reads no more than this from PD. */
   private static final long READ_BYTES_PER_SECOND = 50_000;
 
-  /** PD's own keys outside its root. Those of clients are left out: they may hold credentials. */
+  /**
+   * PD's own keys outside its root. Clients' keys are left out, because they may hold credentials.
+   */
   private static final List<String> OTHER_PREFIXES =
       List.of("/rutile/gc/", "resource_group/", ClusterApiVersion.KEY);
 
@@ -69,7 +71,8 @@ public final class MetadataSync {
   }
 
   /**
-   * The store has registered, so the list of stores has changed. Any thread.
+   * Called when the store has registered, which changes the list of stores. May be called by any
+   * thread.
    *
    * @param register runs after PD has merged this store's copy, since PD may not know the store
    */
@@ -84,7 +87,8 @@ public final class MetadataSync {
    * @throws PdException if PD refuses or does not answer
    */
   public boolean exchange() {
-    // The TSO comes first, so that the timestamp is not from a later leader than the history names.
+    // Fetch the timestamp first, so that it cannot come from a later leader than the one in the
+    // history.
     long millis = TimeStamp.physicalMillis(await(pd.tso()));
     Map<String, ByteString> leader = published();
     String ahead = leader.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();

@@ -13,7 +13,7 @@ public record DiskMetrics(KvEngine engine, SegmentRaftLog log, DiskSpace space)
     implements Readings {
   private static final String STORE_SIZE = "tikv_store_size_bytes";
 
-  /** There is only one kind of segment; TiKV also has a rewrite queue. */
+  /** Rutile has only an append queue; TiKV also has a rewrite queue. */
   private static final Map<String, String> APPEND_QUEUE = Map.of("type", "append");
 
   /** Maps the engine's flow metrics to the labels of {@code tikv_io_bytes}. */

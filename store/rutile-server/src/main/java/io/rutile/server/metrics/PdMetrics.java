@@ -85,7 +85,7 @@ public final class PdMetrics {
     return answer;
   }
 
-  /** The heartbeat stream to PD has reconnected. */
+  /** Records a reconnection of the heartbeat stream to PD. */
   public void reconnected() {
     reconnections.increment();
   }
@@ -102,7 +102,7 @@ public final class PdMetrics {
     writtenKeys.observe(report.getKeysWritten());
   }
 
-  /** PD has sent an operator step for a region. */
+  /** Records an operator step that PD has sent for a region. */
   public void order() {
     answers.increment();
     orders.increment();

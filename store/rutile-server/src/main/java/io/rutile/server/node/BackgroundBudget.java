@@ -1,13 +1,14 @@
 package io.rutile.server.node;
 
 /**
- * The rate limit for background work, adjusted once a second from the p99 of foreground requests.
+ * The rate limit for background work, adjusted once a second from the p99 latency of foreground
+ * requests.
  *
- * <p>The budget drops sharply when p99 exceeds twice its baseline, and recovers while it does not.
- * The baseline slowly tracks the median. That bounds the debt: work that keeps the store slow for
- * minutes, or a heavier foreground load, becomes the baseline and gets its budget back. Recurring
- * spikes never become the baseline, so the minimum budget also rises while work is throttled most
- * of the time.
+ * <p>The budget drops sharply when p99 exceeds twice its baseline, and recovers otherwise. The
+ * baseline slowly tracks the median p99, which bounds the backlog of background work: if that work
+ * or a heavier foreground load keeps the store slow for minutes, the higher latency becomes the
+ * baseline and the budget recovers. Recurring spikes never become the baseline, so the minimum
+ * budget also rises while work is throttled most of the time.
  *
  * <p>Owned by one thread.
  */
@@ -29,10 +30,12 @@ final class BackgroundBudget {
   private static final double MIN_CPU_SHARE = 1 / 16.0;
   private static final double GROWTH = 1.2;
 
-  /** Per second; it doubles the baseline in four minutes. */
+  /**
+   * The factor by which the baseline drifts per second. It doubles the baseline in four minutes.
+   */
   private static final double DRIFT = 1.003;
 
-  /** Per second, for a baseline that is far too high, such as that of a cold start. */
+  /** The factor per second for lowering a baseline that is far too high, as after a cold start. */
   private static final double FALL = 0.8;
 
   /** How far throttled time may exceed unthrottled time before the minimum budget rises. */

@@ -21,7 +21,8 @@ final class BackgroundPacing {
       Set.of("kv_get", "kv_batch_get", "kv_prewrite", "kv_commit", "raw_get", "raw_put");
 
   /**
-   * Compactions are not paced above this share of the debt at which flow control rejects writes.
+   * Compactions are not throttled once their pending bytes exceed this share of the limit at which
+   * flow control rejects writes.
    */
   private static final double MAX_DEBT_SHARE = 1 / 8.0;
 

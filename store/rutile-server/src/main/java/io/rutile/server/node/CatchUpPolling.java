@@ -23,14 +23,14 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Drives a {@link CatchUpCheck} until it is done, and starts another whenever corruption outdates
- * it. Owned by: a thread of its own.
+ * Drives a {@link CatchUpCheck} until it is done, and starts a new one whenever corruption
+ * invalidates it. Owned by: a thread of its own.
  */
 final class CatchUpPolling implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpPolling.class);
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** PD scans all regions to answer. */
+  /** PD is asked less often than the check is polled, because it scans all regions to answer. */
   private static final int POLLS_PER_PD_REQUEST = 4;
 
   /** Until PD has answered, a replica may be missing. */
@@ -56,7 +56,7 @@ final class CatchUpPolling implements AutoCloseable {
     StoreAddresses addresses = member.addresses();
     var calls = new GrpcCheckLeaderClient(wire.channels(), addresses);
     var ping = CheckLeaderRequest.getDefaultInstance();
-    // The address is looked up first, so that an outage of PD does not count as one of the store.
+    // Look up the address first, so that a PD outage is not mistaken for an outage of the store.
     LongFunction<CompletionStage<Boolean>> probe =
         id ->
             addresses
@@ -68,7 +68,7 @@ final class CatchUpPolling implements AutoCloseable {
     this.thread = Thread.ofPlatform().daemon().name("catch-up").start(this::run);
   }
 
-  /** Any thread. */
+  /** May be called by any thread. */
   boolean isCaughtUp() {
     return check.isCaughtUp();
   }

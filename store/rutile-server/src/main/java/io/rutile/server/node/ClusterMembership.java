@@ -117,8 +117,9 @@ final class ClusterMembership {
   }
 
   /**
-   * A rebuilt store also keeps the labels that were set through PD. Its directories name the old
-   * store until the new one has registered, so an interrupted start finds them again.
+   * Returns the labels to register. A rebuilt store also keeps the labels that were set through PD.
+   * Its directories record the old store ID until the new store has registered, so the labels are
+   * found again after an interrupted start.
    */
   private List<StoreLabel> labels(List<io.rutile.proto.metapb.Store> stores) throws IOException {
     Map<String, String> labels = new LinkedHashMap<>();
@@ -162,7 +163,10 @@ final class ClusterMembership {
     return identity.fatal();
   }
 
-  /** The store has its ID and has loaded its peers. It must start even if its disk is full. */
+  /**
+   * Called once the store has its ID and has loaded its peers. The store must start even if its
+   * disk is full.
+   */
   void onOpened(long storeId) throws IOException {
     if (storedId == 0) {
       identity.claim(storeId, meta.getAddress(), false);
@@ -176,7 +180,10 @@ final class ClusterMembership {
     }
   }
 
-  /** From now on, the store can supply a restored PD with the metadata that it has lost. */
+  /**
+   * Attaches the running store, so that it can supply a restored PD with the metadata that PD has
+   * lost.
+   */
   void bind(Store store, TxnStorage storage) {
     memory.bind(store, storage, () -> registerAgain(store.storeId()));
   }

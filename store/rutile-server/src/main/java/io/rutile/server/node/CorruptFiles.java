@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Sets the files of a corrupt store aside, in a subdirectory of the directory that holds them,
- * which may be the root of a disk. Nothing is deleted. Stateless.
+ * Moves the files of a corrupt store aside. They go into a subdirectory of their current directory,
+ * because that directory may be the root of a disk. Nothing is deleted. Stateless.
  */
 final class CorruptFiles {
   private static final String DIRECTORY = "corrupt";
@@ -62,8 +62,8 @@ final class CorruptFiles {
   }
 
   /**
-   * The MANIFEST goes first and CURRENT last, so that after a crash in between the store is still
-   * corrupt, and is rebuilt again.
+   * Moves the MANIFEST first and CURRENT last, so that after a crash in between the store is still
+   * corrupt and is rebuilt again.
    */
   static void setAside(TikvConfig config) throws IOException {
     Path engine = config.engineDir();

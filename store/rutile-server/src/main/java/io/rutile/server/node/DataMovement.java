@@ -113,17 +113,17 @@ final class DataMovement implements AutoCloseable {
     return log;
   }
 
-  /** After {@link #start}. */
+  /** Available after {@link #start}. */
   UnloggedWrites unloggedWrites() {
     return Objects.requireNonNull(unlogged);
   }
 
-  /** After {@link #start}. */
+  /** Available after {@link #start}. */
   Importer importer() {
     return Objects.requireNonNull(importer);
   }
 
-  /** After {@link #start}. */
+  /** Available after {@link #start}. */
   BackupEndpoint backups() {
     return Objects.requireNonNull(backups);
   }

@@ -10,8 +10,9 @@ import java.time.Duration;
 import java.util.function.LongPredicate;
 
 /**
- * The regions whose resolved ts CDC and log backup follow. Rounds run at the shorter of their two
- * intervals, but regions that only log backup follows take part at its own interval. Thread-safe.
+ * The regions whose resolved ts CDC and log backup follow. Rounds run at the shorter of the two
+ * intervals, but regions that only log backup follows are included only at log backup's interval.
+ * Thread-safe.
  */
 final class FeedFollowers implements Followers {
   private final ChangeFeeds feeds;

@@ -32,7 +32,9 @@ final class FileDiskSpace implements DiskSpace {
 
   private record Reading(long capacity, long available, long used, Usage usage) {}
 
-  /** A {@code FileStore} would have to find the mount point, of which a chroot hides the name. */
+  /**
+   * Not a {@code FileStore}, which would have to find the mount point, whose name a chroot hides.
+   */
   private final File directory;
 
   private final long configuredCapacity;

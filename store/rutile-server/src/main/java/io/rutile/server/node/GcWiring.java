@@ -122,13 +122,19 @@ final class GcWiring {
         .anyMatch(state -> state.getState() == PeerState.Applying);
   }
 
-  /** The safe points that GC acts on, which the store remembers for a PD that loses them. */
+  /**
+   * Returns the source of the safe points that GC acts on. The store remembers them in case PD
+   * loses them.
+   */
   static SafePoints.Source forCollection(PdClient pd, APIVersion api, KeptMetadata kept) {
     SafePoints.Source source = withRetention(safePoints(pd, api), pd);
     return () -> source.newest().thenApply(kept::onSafePoints);
   }
 
-  /** PD publishes the setting before it advances a safe point, so it is read afterwards. */
+  /**
+   * PD publishes the retention setting before it advances a safe point, so the setting is read
+   * after the safe points.
+   */
   private static SafePoints.Source withRetention(SafePoints.Source safePoints, PdClient pd) {
     return () ->
         safePoints
@@ -137,7 +143,8 @@ final class GcWiring {
   }
 
   /**
-   * The safe points that a store collects up to and refuses below: one timestamp before PD's.
+   * Returns the store's effective safe points, which are one timestamp below PD's. The store
+   * collects up to them and rejects requests below them.
    *
    * <p>A starting TiCDC sets its GC barrier at S + 1, then reads and subscribes at S. Collecting up
    * to the barrier would remove a delete committed at S + 1, and the values that were visible at S.

@@ -87,7 +87,8 @@ final class IdentityChecks implements AutoCloseable {
     try {
       passes("for a clone of the store", () -> generation.advance(true));
     } catch (IOException e) {
-      // A store must start on a full disk, since only then can data be deleted.
+      // A store must start even on a full disk, because data can be deleted only while the store is
+      // running.
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to write the generation file");
     }
     counting =

@@ -5,13 +5,14 @@ import java.util.Deque;
 
 /**
  * The rate limit for building and sending the snapshots of replica moves, adjusted once a second
- * from the p99 of foreground requests.
+ * from the p99 latency of foreground requests.
  *
- * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet
- * value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait,
- * so the latency that they cause never becomes the baseline. The quiet value is measured about once
- * a minute, when moves almost pause. The pauses follow the wall clock, so that all stores pause
- * together and none measures while others move replicas.
+ * <p>The budget starts at its minimum. It grows while it is in use and p99 is well below twice the
+ * quiet p99, and halves when p99 exceeds twice the quiet p99. Unlike the work under a {@link
+ * BackgroundBudget}, moves can wait, so the latency that they cause never becomes the baseline. The
+ * quiet p99 is measured about once a minute, during a pause in which moves almost stop. The pauses
+ * follow the wall clock, so that all stores pause together and no store measures while others are
+ * moving replicas.
  *
  * <p>Owned by one thread.
  */
@@ -21,29 +22,38 @@ final class MoveBudget {
   /** The share of the tolerable p99 at which the budget stops growing. */
   private static final double GROWTH_END = 0.75;
 
-  /** Per second without moves, since later moves may meet a different load. */
+  /**
+   * The factor by which the budget decays per second without moves, since later moves may run under
+   * a different load.
+   */
   private static final double DECAY = 0.95;
 
   /**
-   * Per second. It is low because moves that slow the clients down also lower their request rate.
+   * The minimum request rate per second. It is low because moves that slow clients down also lower
+   * their request rate.
    */
   private static final int MIN_REQUESTS = 20;
 
-  /** A shorter gap in the requests may be a stall. */
+  /**
+   * How long requests must be absent before the store counts as idle. A shorter gap may be a stall.
+   */
   private static final int IDLE_SECONDS = 5;
 
-  /** Out of step with jobs that run every minute. */
+  /** Not 60, so that the pauses do not stay aligned with jobs that run every minute. */
   private static final int PERIOD_SECONDS = 61;
 
   private static final int PAUSE_SECONDS = 5;
 
-  /** By then, every store has been pausing for a whole second. */
+  /**
+   * The first second of a pause that is sampled. By then, every store has been paused for a whole
+   * second.
+   */
   private static final int FIRST_QUIET_SECOND = 2;
 
   /** The samples of three pauses. */
   private static final int QUIET_SAMPLES = 12;
 
-  /** Keeps the streams alive. */
+  /** The rate during a pause, which keeps the snapshot streams alive. */
   private static final long PAUSE_BYTES_PER_SECOND = 1 << 20;
 
   private final Deque<Double> quietP99s = new ArrayDeque<>();

@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has PD remove all peers of a store that cannot start, by reporting them as corrupt. The store
+ * Makes PD remove all peers of a store that cannot start, by reporting them as corrupt. The store
  * takes no part in Raft meanwhile, so each removal is committed by a majority of the other
- * replicas. That proves that they have every entry, and makes this store's lost votes and
- * acknowledgments irrelevant. Then the store ID is retired permanently, which frees the address.
- * Used by the thread that starts the store; methods block.
+ * replicas. This proves that those replicas have every entry, so this store's lost votes and
+ * acknowledgments no longer matter. The store ID is then retired permanently, which frees the
+ * address. Used by the thread that starts the store; methods block.
  */
 public final class ReplicaRetirement {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRetirement.class);
@@ -37,7 +37,7 @@ public final class ReplicaRetirement {
   private static final int POLLS_PER_LOG_LINE = 30;
   private static final int PAGE = 1024;
 
-  /** With fewer voters, the others are not a majority. */
+  /** With fewer voters, the remaining voters do not form a majority. */
   private static final int VOTERS_MIN = 3;
 
   /**
@@ -120,16 +120,19 @@ public final class ReplicaRetirement {
     return peer.getRole() != PeerRole.Learner;
   }
 
-  /** Whether no process sends heartbeats as that store, as the original of a clone would. */
+  /**
+   * Returns whether no process is sending heartbeats for that store. If this store is a clone, the
+   * original would be sending them.
+   */
   boolean isSilent(Store store, Duration heartbeatInterval) {
     pause(heartbeatInterval.multipliedBy(2).plus(POLL));
     return pd.store(store.getId()).getLastHeartbeat() <= store.getLastHeartbeat();
   }
 
   /**
-   * Returns once the store ID is retired, which waits for as long as a region lacks a quorum.
+   * Returns once the store ID is retired. This waits for as long as any region lacks a quorum.
    *
-   * @return false if an operator is scaling the store in, so that it must not come back
+   * @return false if an operator is scaling the store in, in which case it must not rejoin
    */
   public boolean retire(long storeId) {
     for (long poll = 0; ; poll++) {
@@ -147,7 +150,7 @@ public final class ReplicaRetirement {
             .log(
                 "waiting for PD to remove this store's replicas; each region needs a healthy majority");
       }
-      // PD places nothing on a busy store.
+      // Report the store as busy, so that PD places no new peers on it.
       StoreStats.Builder stats =
           StoreStats.newBuilder().setStoreId(storeId).setIsBusy(true).addAllDamagedRegionsId(ids);
       pd.heartbeat(StoreHeartbeatRequest.newBuilder().setStats(stats).build());

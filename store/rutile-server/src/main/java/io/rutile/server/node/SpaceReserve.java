@@ -22,7 +22,7 @@ final class SpaceReserve {
   private static final String FILE = "space_placeholder_file";
   private static final int SHARE = 5;
 
-  /** The value on Linux. */
+  /** {@code O_RDWR | O_CREAT} on Linux. */
   private static final int READ_WRITE_CREATE = 0102;
 
   private static final int OWNER_READS_AND_WRITES = 0600;

@@ -32,7 +32,7 @@ final class StoreAddresses {
         .toCompletableFuture();
   }
 
-  /** A call to the store failed: it may have moved. */
+  /** Drops the cached address after a failed call, since the store may have moved. */
   void suspect(long storeId) {
     known.remove(storeId);
   }

@@ -150,7 +150,7 @@ record StoreLayers(
             wire.timers(),
             context.metrics()));
     context.live().onChange(changed -> resolvedTs.setSettings(changed.resolvedTs()));
-    // Before the store is closed, whose snapshots it reads.
+    // Stop it before the store closes, because it reads the store's snapshots.
     context.onStop(resolvedTs);
   }
 

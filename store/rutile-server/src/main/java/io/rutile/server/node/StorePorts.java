@@ -84,7 +84,8 @@ final class StorePorts {
     readiness.require("store_serving", () -> false);
     LoadSampler load = new LoadSampler(clock, context.metrics());
     load.start(wire.timers());
-    // Not a method reference, which would load Logback in programs that bring another one.
+    // Not a method reference, which would load Logback in programs that use a different logging
+    // backend.
     var dashboard =
         new DashboardRoutes(
             clock,
@@ -153,7 +154,10 @@ final class StorePorts {
     return endpoint.advertisedBeside(address, http.port());
   }
 
-  /** The Helm chart creates a cluster only if every store says that it has never joined one. */
+  /**
+   * Reports through a readiness condition whether the store has joined a cluster. The Helm chart
+   * creates a cluster only if every store reports that it has never joined one.
+   */
   StoreData reportJoined(StoreData data) {
     boolean joined = StoreIdentity.exists(data.engine());
     readiness.require("joined_cluster", () -> joined || store() != null);
@@ -253,7 +257,7 @@ final class StorePorts {
     return statusAddress;
   }
 
-  /** Null until the store serves. Any thread. */
+  /** Null until the store is serving. May be called by any thread. */
   @Nullable Store store() {
     StoreLayers layers = ifServing(Serving::layers);
     return layers == null ? null : layers.store();

@@ -33,11 +33,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a store, and rebuilds it from the other stores if its own files are corrupt. They stay
- * untouched until PD has {@linkplain ReplicaRetirement removed its peers and its ID}. Then they are
- * {@linkplain CorruptFiles set aside}, and it starts as a new store: under its old ID it would vote
- * for removed peers, having lost their tombstones. A start after a crash resumes the rebuild. See
- * {@code specs/Rebuild.tla}. Used by the thread that starts the store.
+ * Starts a store, and rebuilds it from the other stores if its own files are corrupt. The files
+ * stay untouched until PD has {@linkplain ReplicaRetirement removed the store's peers and its ID}.
+ * They are then {@linkplain CorruptFiles set aside}, and the store starts with a new ID. Under its
+ * old ID it would vote as peers that have been removed, since it has lost their tombstones. A start
+ * after a crash resumes the rebuild. See {@code specs/Rebuild.tla}. Used by the thread that starts
+ * the store.
  */
 public final class StoreRebuild {
   private static final Logger LOG = LoggerFactory.getLogger(StoreRebuild.class);
@@ -136,7 +137,7 @@ public final class StoreRebuild {
     }
   }
 
-  /** A supervisor must not kill the store while it waits. */
+  /** Answers liveness probes, so that a supervisor does not kill the store while it waits. */
   private @Nullable HttpServer answerProbes(EventLoops loops, @Nullable TlsIdentity tls) {
     if (config.server().statusAddr().isEmpty()) {
       return null;

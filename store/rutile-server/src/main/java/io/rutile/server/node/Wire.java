@@ -56,7 +56,7 @@ record Wire(
 
   GrpcRaftTransport raftTransport(
       NodeContext context, ClientPdGateway pd, GrpcRaftTransport.Listener listener) {
-    // PD need not understand compressed requests, so Raft then has connections of its own.
+    // PD may not support compressed requests, so with compression Raft uses separate connections.
     Gzip gzip = context.config().grpc().gzip();
     ChannelPool pool =
         gzip == null

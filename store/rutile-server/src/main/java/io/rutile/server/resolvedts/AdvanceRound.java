@@ -19,15 +19,15 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to advance the resolved ts of led regions to a TSO timestamp.
+ * One attempt to advance the resolved ts of this store's leader regions to a TSO timestamp.
  *
- * <p>First, CheckLeader requests ask the other stores whether their peers still follow this one's
- * leaders. A region that a quorum confirms is resolved: its open locks bound the resolved ts, and
- * its applied index is the one that replicas must reach to use it. Once every region has a quorum,
- * or every store has responded or failed, the results are sent to the followers and the round ends.
- * So a frozen store delays a round only if a region needs its response. TiKV sends the results with
- * the next round's requests instead, which leaves followers one interval behind. A round for
- * watches sends no results.
+ * <p>First, CheckLeader requests ask the other stores whether their peers still follow this store's
+ * leaders. A region is resolved once a quorum confirms it: its open locks bound the resolved ts,
+ * and replicas must reach its applied index to use that resolved ts. Once every region has a
+ * quorum, or every store has responded or failed, the results are sent to the followers and the
+ * round ends. So a frozen store delays a round only if a region needs its response. TiKV sends the
+ * results with the next round's requests instead, which leaves followers one interval behind. A
+ * round for watches sends no results.
  *
  * <p>Thread-safe: responses arrive on any thread.
  */

@@ -22,7 +22,7 @@ public interface Followers {
     return this::follows;
   }
 
-  /** The region, in this epoch, is resolved up to the timestamp. */
+  /** Called when the region, in this epoch, is resolved up to the timestamp. */
   void onResolved(Region region, long timestamp);
 
   Followers NONE =

@@ -102,7 +102,7 @@ public final class LateCommitCheck implements RegionObserver {
     running = new Running(parts, counter, new LogThrottle(parts.clock(), Duration.ofSeconds(10)));
   }
 
-  /** Describes the latest late commit, for a day. */
+  /** Describes the latest late commit, if it happened within the last day. */
   public Optional<String> recent() {
     Running now = running;
     Report report = latest;
@@ -164,7 +164,10 @@ public final class LateCommitCheck implements RegionObserver {
     return put.cf() != Cf.LOCK && put.key().length > KeyCodec.TIMESTAMP_LENGTH;
   }
 
-  /** The resolved ts of the key's subscriptions, or 0 if the commit is above those of all keys. */
+  /**
+   * Returns the resolved ts of the key's subscriptions, or 0 if the commit ts is above that of
+   * every subscription.
+   */
   private long subscribedTs(long regionId, Modify.Put put, long commitTs) {
     if (Long.compareUnsigned(commitTs, feeds.highestResolvedTs()) > 0) {
       return 0;
@@ -175,7 +178,8 @@ public final class LateCommitCheck implements RegionObserver {
   }
 
   /**
-   * Whether readers of a stream would need it. RawKV on API V1 may put anything in the write CF.
+   * Whether the put is a new value that stream consumers need. RawKV on API V1 may put anything in
+   * the write CF.
    */
   private static boolean isNewValue(Modify.Put put, long commitTs) {
     if (put.cf() != Cf.WRITE) {
@@ -195,8 +199,8 @@ public final class LateCommitCheck implements RegionObserver {
 
   /**
    * {@code br restore point} writes TiDB's schema with RawKV, at a timestamp from the start of the
-   * restore, and leaves the txn source of auto IDs unmarked. Unlike a commit, such a write is no
-   * 1PC and releases no lock.
+   * restore, and does not set the txn source of auto IDs. Unlike a real commit, such a write is not
+   * 1PC and does not release a lock.
    */
   private static boolean isRestoredByBr(AppliedBatch batch, Modify.Put put) {
     if (batch.onePc() || !Bytes.startsWith(put.key(), SCHEMA_PREFIX)) {

@@ -13,7 +13,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * A region that this store leads, in one term and epoch. A range change creates a new resolver,
- * which rescans the locks, because the old one would never see the locks of departed keys released.
+ * which rescans the locks, because the old resolver would never see the release of locks on keys
+ * that have left the region.
  */
 record LedRegion(Region region, long term, RegionResolver resolver) {
 
@@ -25,8 +26,9 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
   }
 
   /**
-   * The resolved ts of any range of the region. Locks outside a range do not hold it back, except
-   * during a flashback, whose one lock stands for all the keys that it rewrites.
+   * Returns a function that gives the resolved ts of any range of the region. Locks outside a range
+   * do not hold it back, except during a flashback, whose single lock covers all the keys that it
+   * rewrites.
    */
   ToLongFunction<KeyRange> resolveRanges(long timestamp) {
     if (region.getIsInFlashback()) {

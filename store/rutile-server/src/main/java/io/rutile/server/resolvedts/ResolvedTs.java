@@ -245,7 +245,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         .start();
   }
 
-  /** If this round fails for any reason, the periodic ones take over. */
+  /**
+   * Schedules an early round for the region. If it fails for any reason, the periodic rounds take
+   * over.
+   */
   private void scheduleFirstRound(long regionId) {
     Parts deps = parts;
     if (deps == null || closed || !(settings.enabled() || deps.followers().follows(regionId))) {
@@ -287,7 +290,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Steps 2 and 3. Every commit whose lock is not applied yet will be above the returned timestamp.
+   * Performs steps 2 and 3 of the class comment. Every commit whose lock is not applied yet will be
+   * above the returned timestamp.
    */
   private static long fence(Parts deps, long timestamp) {
     ConcurrencyManager concurrency = deps.storage().concurrency();
@@ -385,7 +389,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   private void read(LedRegion region, long number, RegionSnapshot taken) {
     RegionResolver resolver = region.resolver();
-    // Scans under memory pressure repeat, so they are left to the pace of the periodic rounds.
+    // Scans repeat under memory pressure, so in that case the region waits for the next periodic
+    // round.
     boolean first = !resolver.isReady() && !resolver.isOverQuota();
     try (RegionSnapshot snapshot = taken) {
       resolver.read(number, snapshot);

@@ -81,7 +81,10 @@ final class RoundScheduler implements AutoCloseable {
     return isForAll;
   }
 
-  /** A read arrived above a safe ts: the next round starts at most 5 s after the last one. */
+  /**
+   * Called when a read arrives above a safe ts. The next round then starts at most 5 s after the
+   * last one.
+   */
   synchronized void hurry() {
     long sooner = endedNanos + EARLY_ROUND_NANOS;
     if (sooner - dueNanos < 0) {
@@ -90,7 +93,10 @@ final class RoundScheduler implements AutoCloseable {
     }
   }
 
-  /** A region is newly followed: the next round starts within {@link Followers#interval}. */
+  /**
+   * Called when a region is newly followed. The next round then starts within {@link
+   * Followers#interval}.
+   */
   synchronized void onFollowed() {
     reschedule();
   }

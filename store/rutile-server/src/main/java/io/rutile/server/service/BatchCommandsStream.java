@@ -177,8 +177,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   /**
-   * Beyond 1.5 times the quota, only a normal-sized batch from a client that keeps reading is
-   * answered.
+   * Whether the refusals may be queued. Above 1.5 times the quota, they are queued only for a
+   * normal-sized batch from a client that keeps reading.
    */
   private boolean mayQueue(int refusals) {
     return context.memory().usedBytes() / 3 <= context.memory().limitBytes() / 2
@@ -527,7 +527,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     if (request.getDelayTime() == 0 || !frame.admitted) {
       writer.add(id, answer);
     } else {
-      // The timer outlives a cancelled stream, so it holds the frame's memory, for a limited time.
+      // The timer outlives a cancelled stream, so the frame's memory stays charged until it fires,
+      // and the delay is capped.
       frame.open.incrementAndGet();
       context
           .delays()

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A BatchCommandsRequest, decoded for serving.
  *
  * <p>Serving a raw get or put costs less than allocating its protobuf objects: request, context,
- * epoch and peer. So these are decoded straight from the wire. A client's requests to one region
- * have identical context bytes, which are parsed once for each run.
+ * epoch and peer. So raw gets and puts are decoded straight from the wire. A client's requests to
+ * one region have identical context bytes, which are parsed only once for consecutive requests.
  *
  * <p>Decoding follows protobuf's rules: unknown fields are skipped, repeated contexts are merged,
  * and the last key wins. Immutable once decoded.
@@ -57,7 +57,10 @@ final class BatchFrame {
   private static final Descriptor ITEM = Request.getDescriptor();
   private static final byte[] NO_BYTES = {};
 
-  /** Clients send about a hundred; each item needs an answer, even if it is refused. */
+  /**
+   * Clients send about a hundred items per batch. The count is capped because every item needs a
+   * response, even if it is rejected.
+   */
   private static final int ITEMS_MAX = 1 << 17;
 
   /**
@@ -114,7 +117,10 @@ final class BatchFrame {
     return decodedBytes;
   }
 
-  /** Null unless the item was skipped: then it is neither a {@link #point} nor among the others. */
+  /**
+   * Returns null unless the item was skipped. A skipped item is neither a {@link #point} nor in
+   * {@link #others}.
+   */
   @Nullable Skipped skipped(int index) {
     return skipped.isEmpty() ? null : skipped.get(index);
   }
@@ -133,8 +139,8 @@ final class BatchFrame {
   }
 
   /**
-   * The item if it is a raw get, or a raw put that is not {@code for_cas}; otherwise null: then it
-   * is the next one of {@link #others}.
+   * Returns the item if it is a raw get, or a raw put without {@code for_cas}. Otherwise returns
+   * null, and the item is the next one in {@link #others}.
    */
   @Nullable RawPoint point(int index) {
     return points.get(index);
@@ -297,8 +303,8 @@ final class BatchFrame {
   }
 
   /**
-   * Skips an unknown field. A varint is read as messages do, since {@link
-   * CodedInputStream#skipField} rejects some overlong ones that they accept.
+   * Skips an unknown field. A varint is read the way generated messages read it, since {@link
+   * CodedInputStream#skipField} rejects some overlong varints that they accept.
    */
   private static void skipUnknown(CodedInputStream in, int tag) throws IOException {
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {

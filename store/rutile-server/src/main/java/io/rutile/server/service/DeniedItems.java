@@ -7,8 +7,9 @@ import io.rutile.region.RegionErrors;
 import java.util.Set;
 
 /**
- * Refusals of single BatchCommands items. Ending the stream would leave the client's other writes
- * undetermined, and an item has no status, so the refusal goes where clients fail without retrying.
+ * Builds permission errors for individual BatchCommands items. Ending the stream would leave the
+ * client's other writes undetermined, and an item has no status, so the error goes in a response
+ * field that clients do not retry.
  */
 final class DeniedItems {
   private static final Set<String> ERROR_FIELDS = Set.of("error", "errors", "other_error");
@@ -30,7 +31,8 @@ final class DeniedItems {
             .build();
       }
     }
-    // Raw scans and batch gets have only region errors. Clients retry all but this kind.
+    // Raw scans and batch gets have only region errors, and this is the only kind that clients do
+    // not retry.
     FieldDescriptor regionError = response.getDescriptorForType().findFieldByName("region_error");
     return regionError == null
         ? prototype

@@ -7,7 +7,7 @@ import io.rutile.proto.kvrpcpb.Context;
 
 /**
  * Recognizes batched requests from Rutile's Java client. All its versions understand {@code
- * undetermined_result}, but 0.3.0 does not retry the empty item that client-go needs instead.
+ * undetermined_result}, but 0.3.0 does not retry the empty item that is sent to client-go instead.
  *
  * <p>The user agent alone is not enough, because an older store that forwards client-go's stream
  * also uses grpc-java. client-go sets an execution limit on every request, and the Java client

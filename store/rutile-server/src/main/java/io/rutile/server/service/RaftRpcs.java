@@ -123,8 +123,8 @@ final class RaftRpcs {
   }
 
   /**
-   * A stream of Raft messages. One for another store ends it, so that the sender looks up the
-   * address again.
+   * A stream of Raft messages. A message for another store ends the stream, so that the sender
+   * looks up the address again.
    */
   private abstract class Messages<M> extends StoreMessages<M, Done> {
     Messages(StreamObserver<Done> call) {

@@ -18,8 +18,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Range deletions leave no commit record, so backups and watches have to be told of them: a restore
- * would bring their keys back. Safe for use by any thread.
+ * Runs range deletions and records them as gaps. They leave no commit record, so backups and
+ * watches have to be notified; otherwise a restore would bring the deleted keys back. Safe for use
+ * by any thread.
  */
 public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {

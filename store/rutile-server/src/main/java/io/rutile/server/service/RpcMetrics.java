@@ -17,7 +17,8 @@ final class RpcMetrics {
   private static final double[] GETS = {1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 64};
 
   /**
-   * Clients choose these label values, so their number is capped. Further ones count as "others".
+   * Clients choose these label values, so their number is capped. Further values are counted as
+   * "others".
    */
   private static final int NAMES_MAX = 200;
 

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The receiving end of a stream on which another store sends messages and expects no answer. They
- * come from gRPC or, where the method is direct, from the socket. Runs on the event loop.
+ * The receiving end of a stream on which another store sends messages and expects no response.
+ * Messages arrive through gRPC or, for a direct method, straight from the socket. Runs on the event
+ * loop.
  */
 abstract class StoreMessages<M, R> implements StreamObserver<M> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreMessages.class);
@@ -45,7 +46,7 @@ abstract class StoreMessages<M, R> implements StreamObserver<M> {
     }
   }
 
-  /** gRPC remains in charge of malformed messages. */
+  /** Receives a message directly. Returns false for a malformed message, which is left to gRPC. */
   private boolean receive(byte[] message) {
     try {
       if (call.isOpen()) {

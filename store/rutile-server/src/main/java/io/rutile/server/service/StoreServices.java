@@ -54,7 +54,9 @@ public final class StoreServices implements AutoCloseable {
 
   private final ExecutorService blocking;
 
-  /** Platform threads, since manual compactions can pin every carrier of virtual ones. */
+  /**
+   * Platform threads, since manual compactions can pin all the carrier threads of virtual threads.
+   */
   private final ExecutorService regionWalks =
       Executors.newFixedThreadPool(
           2, Thread.ofPlatform().name("check-leader-", 0).daemon().factory());
@@ -142,7 +144,8 @@ public final class StoreServices implements AutoCloseable {
                 parts.config(),
                 parts.apiVersion(),
                 handlers),
-            // Not a method reference, which would load Logback in programs that bring another one.
+            // Not a method reference, which would load Logback in programs that use a different
+            // logging backend.
             new DiagnosticsService(() -> Logging.file(), parts.dataDir(), handlers));
   }
 
@@ -155,7 +158,7 @@ public final class StoreServices implements AutoCloseable {
     return metrics.durations();
   }
 
-  /** Ends the streams that clients keep open, each when its requests are answered. */
+  /** Ends the streams that clients keep open. Each stream ends once its requests are answered. */
   public void endStreams() {
     streams.end();
   }

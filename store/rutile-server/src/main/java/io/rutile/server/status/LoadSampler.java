@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads this store's load from its metrics, for PD and for the store's own charts. Nothing is
- * counted for the dashboard alone. Safe for use by any thread.
+ * Reads this store's load from its existing metrics, for PD and for the store's own charts. The
+ * dashboard adds no counters of its own. Safe for use by any thread.
  */
 public final class LoadSampler {
   private static final String DURATIONS = "tikv_grpc_msg_duration_seconds";

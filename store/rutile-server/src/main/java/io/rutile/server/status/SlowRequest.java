@@ -4,8 +4,9 @@ package io.rutile.server.status;
  * A request in the slow log.
  *
  * @param millis when it was answered
- * @param source the request source that the client declared, like {@code resourceGroup}
- * @param omittedBefore slow requests since the previous one that the rate limit left out
+ * @param source the request source, which the client declares, as it does {@code resourceGroup}
+ * @param omittedBefore the number of slow requests since the previous entry that the rate limit
+ *     left out
  */
 public record SlowRequest(
     long millis,

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * Checks a tool's {@code --pd} before it connects. A client waits for a PD leader, which is right
- * during an election, but after a mistyped address it would keep the user waiting for nothing.
+ * Checks a tool's {@code --pd} before the tool connects. The client waits for a PD leader, which is
+ * right during an election, but would only keep the user waiting if the address is mistyped.
  */
 public final class PdEndpoints {
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;

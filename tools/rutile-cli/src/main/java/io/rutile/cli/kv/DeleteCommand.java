@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "delete", description = "Deletes a key if it exists, or a range of keys.")
 final class DeleteCommand extends KvSubcommand {
-  /** Covers transactions that begin while a range is being checked. */
+  /** Allows for transactions that begin while the range is being checked. */
   private static final long CLOCK_MARGIN = TimeStamp.compose(TimeUnit.DAYS.toMillis(1), 0);
 
   @Parameters(paramLabel = "KEY")

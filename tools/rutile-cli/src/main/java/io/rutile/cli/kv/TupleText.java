@@ -49,7 +49,10 @@ final class TupleText {
     return asTuple(key).orElseGet(() -> escaped(key));
   }
 
-  /** Plain text and {@link Bytes#ofLong} numbers can be tuples by accident. */
+  /**
+   * Prints plain text and {@link Bytes#ofLong} numbers escaped, since they can parse as tuples by
+   * accident.
+   */
   static String formatValue(Bytes value) {
     boolean accidental =
         value.startsWith(Bytes.of("\0")) || value.toString().equals(value.toUtf8());

@@ -98,7 +98,10 @@ final class FlashbackCommands {
       return hex.isEmpty() ? "" : name + " " + Bytes.hex(KeyText.ofHex(hex));
     }
 
-    /** The given range, widened to whole regions. It covers any hole in PD's region map. */
+    /**
+     * Returns the given range, widened to whole regions. The result also covers any hole in PD's
+     * region map.
+     */
     private List<KeyRange> span(Leaders leaders) {
       List<Region> regions = new ArrayList<>();
       leaders.forEach(

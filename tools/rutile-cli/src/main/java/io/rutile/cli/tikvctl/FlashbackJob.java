@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's one unfinished flashback, stored in PD as lines of text.
+ * The cluster's single unfinished flashback, stored in PD as lines of text.
  *
  * @param flags the flags that selected the regions
  * @param ranges the encoded key ranges that were selected when the flashback began
@@ -26,7 +26,10 @@ record FlashbackJob(
     return Optional.ofNullable(new PdTaskBoard(pd).get(KEY).get(KEY)).map(FlashbackJob::decode);
   }
 
-  /** Whether all ranges have been closed. From then on, an open region is a finished one. */
+  /**
+   * Whether all ranges have been closed. After that, a region that is open again has finished its
+   * flashback.
+   */
   boolean isPrepared() {
     return commitTs != 0;
   }

@@ -26,12 +26,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Flashes key ranges back to a version. It closes all their regions before it rewrites any, so that
- * no reader sees old rows beside new ones. Each request names its keys, because a region may have
- * absorbed a neighbor since it was listed.
+ * Flashes key ranges back to a version. It closes all their regions (the prepare phase) before it
+ * rewrites any, so that no reader sees a mix of old and new rows. Each request specifies its key
+ * range, because a region may have merged with a neighbor since it was listed.
  *
  * <p>An interrupted run leaves regions closed. Its {@link FlashbackJob} and its service safe point
- * outlive it, so the same command resumes it as the same transaction, on the same keys.
+ * remain in PD, so the same command resumes the run as the same transaction, on the same keys.
  *
  * @param flags the flags that select the regions
  * @param out receives progress messages
@@ -57,11 +57,11 @@ record FlashbackRun(
   }
 
   /**
-   * Whether this run resumes the job. A job with no closed region, or that GC has overtaken, is
-   * dropped.
+   * Returns whether this run resumes the job. The job is dropped if it has no closed region or GC
+   * has overtaken it.
    *
    * @throws TikvCtlException if this flashback has already finished, GC has overtaken the job, or
-   *     the job is another flashback that is unfinished
+   *     the job is a different, unfinished flashback
    */
   private boolean resumes(FlashbackJob job, List<KeyRange> closed) {
     boolean same = job.version() == version && job.flags().equals(flags);
@@ -180,7 +180,10 @@ record FlashbackRun(
         });
   }
 
-  /** A collected version looks like a row that did not exist, which a flashback would delete. */
+  /**
+   * Holds GC at the version. A garbage-collected version looks like a row that did not exist, so
+   * the flashback would delete the row.
+   */
   private void holdGc() {
     long safePoint = gc.tryHold(version);
     if (safePoint > version) {
@@ -220,7 +223,8 @@ record FlashbackRun(
             .setVersion(version)
             .build();
     FlashbackToVersionResponse response = store.tikv(tikv -> tikv.kvFlashbackToVersion(request));
-    // "Not prepared" from an open region follows an attempt whose response was lost.
+    // If the region reports "not prepared" and is open, an earlier attempt succeeded and its
+    // response was lost.
     Error error = response.getRegionError();
     Optional<String> refusal =
         refusal(error.hasFlashbackNotPrepared() ? probe(store, slice) : error, response.getError());

@@ -309,7 +309,10 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         .exceptionallyCompose(failure -> partlyWritten(failure, whole));
   }
 
-  /** An operation of several requests that fails after one has succeeded is undetermined. */
+  /**
+   * If a multi-request operation fails after one of its requests has succeeded, its result is
+   * undetermined.
+   */
   private static CompletableFuture<Void> partlyWritten(Throwable failure, Backoff whole) {
     if (!whole.undetermined()) {
       return failedFuture(failure);

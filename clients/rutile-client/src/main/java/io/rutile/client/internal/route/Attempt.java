@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One attempt to send a request to a peer. It interprets the response or failure.
  *
- * <p>A frozen or partitioned store looks like a slow one, and resending to a slow one only adds to
- * its load. So a request without a response is abandoned before its deadline only when PD names
- * another leader. The {@link Watchdog} polls for both.
+ * <p>A frozen or partitioned store is indistinguishable from a slow one, and resending to a slow
+ * store only adds to its load. So an unanswered request to a leader is abandoned before its
+ * deadline only when PD reports a different leader. The {@link Watchdog} polls for the deadline and
+ * for a leader change.
  */
 final class Attempt<Q extends MessageLite, A> {
   private static final String STORE_REMEDY =

@@ -98,7 +98,7 @@ public final class Backoff {
     return TimeUnit.NANOSECONDS.toMillis(deadlineNanos - cluster.clock().monotonicNanos());
   }
 
-  /** The request's failure, given that its last attempt failed with {@code kind}. */
+  /** Creates the exception for a request whose last attempt failed with {@code kind}. */
   public RequestException failure(Kind kind, String message, @Nullable Throwable cause) {
     return undetermined
         ? RequestException.undetermined(kind, message, cause)
@@ -109,7 +109,7 @@ public final class Backoff {
     return failure(Kind.CLOSED, "the client is closed", null);
   }
 
-  /** The failure of a request that {@link #isOver}. */
+  /** Creates the exception for a request for which {@link #isOver} is true. */
   RequestException timedOut() {
     if (cluster.isClosed()) {
       return closed();
@@ -120,7 +120,7 @@ public final class Backoff {
         .withKey(lockedKey);
   }
 
-  /** The result of a request to PD, or a timeout at the deadline. */
+  /** Returns the result of a request to PD, or fails with a timeout at the deadline. */
   <T> CompletableFuture<T> awaitPd(CompletableFuture<T> future) {
     return await(future, () -> cluster.pdFailure("no response from PD"));
   }
@@ -158,7 +158,9 @@ public final class Backoff {
     return pause(reason, cause, LARGEST_MILLIS);
   }
 
-  /** A pause for the lock of a user's key, which a timeout then names. */
+  /**
+   * Pauses while a user key is locked. If the request times out, the exception reports that key.
+   */
   public CompletableFuture<Void> pauseForLock(String reason, byte[] key) {
     lockedKey = key;
     return pause(reason);
@@ -195,8 +197,8 @@ public final class Backoff {
   }
 
   /**
-   * The pause that follows {@code pauses} earlier ones: it doubles up to a bound, less up to half
-   * of it as jitter, which keeps clients from retrying in step.
+   * Returns the delay after {@code pauses} earlier pauses. The delay doubles up to a bound, and up
+   * to half of it is subtracted as jitter so that clients do not retry in lockstep.
    *
    * @param entropy any varying number, such as the time in nanoseconds
    */

@@ -21,9 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * What all requests of one client share: PD, the transport to the stores, time, and the work that
- * continues after its caller has returned. It does not own the channels or the PD client. Safe for
- * use by any thread.
+ * State shared by all requests of one client: the PD client, the transport to the stores, the
+ * clock, and background work that outlives its caller. It does not own the channels or the PD
+ * client. Safe for use by any thread.
  */
 public final class Cluster {
   private static final String PD_REMEDY =
@@ -132,8 +132,8 @@ public final class Cluster {
   }
 
   /**
-   * Describes why PD's leader is unreachable, or returns {@code otherwise} if it is not known to
-   * be.
+   * Describes why the PD leader is unreachable, or returns {@code otherwise} if no failure is
+   * known.
    */
   String pdFailure(String otherwise) {
     return pd.leaderFailure()
@@ -160,7 +160,10 @@ public final class Cluster {
     }
   }
 
-  /** Lets {@link #close} wait for work whose caller does not, such as committing secondary keys. */
+  /**
+   * Registers background work, such as committing secondary keys, so that {@link #close} waits for
+   * it.
+   */
   public void runInBackground(CompletableFuture<?> work) {
     if (!work.isDone()) {
       background.add(work);

@@ -11,7 +11,9 @@ public interface Cursor {
   /** The next entries; empty only at the end. */
   CompletableFuture<List<Entry>> nextPage();
 
-  /** Must be called before the application sees an entry. It covers the entries before it too. */
+  /**
+   * Must be called before the application sees an entry. The call also covers all earlier entries.
+   */
   default void onSeen(Entry entry) {}
 
   /** All remaining entries. */

@@ -154,7 +154,8 @@ public record Fanout<T>(
         };
     CompletableFuture<?>[] running = new CompletableFuture<?>[Math.min(workers, batches.size())];
     for (int i = 0; i < running.length; i++) {
-      // A worker ends when nothing is left, or with a failure that must stop the others too.
+      // A worker ends when the queue is empty or a batch fails. Clearing the queue stops the other
+      // workers after a failure.
       running[i] = Futures.repeat(sendNext).whenComplete((done, failure) -> waiting.clear());
     }
     return CompletableFuture.allOf(running);

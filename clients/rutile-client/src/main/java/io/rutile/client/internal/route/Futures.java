@@ -29,7 +29,10 @@ public final class Futures {
     return completedFuture(Optional.of(value));
   }
 
-  /** Continues a step of {@link #retry} that has a response, and repeats one that has none. */
+  /**
+   * For a step of {@link #retry}: applies {@code then} to the response, or retries if there is
+   * none.
+   */
   public static <A, T> CompletableFuture<Optional<T>> ifPresent(
       Optional<A> response, Function<A, CompletableFuture<Optional<T>>> then) {
     return response.isPresent() ? then.apply(response.get()) : completedFuture(Optional.empty());
@@ -54,7 +57,8 @@ public final class Futures {
   }
 
   /**
-   * Blocks for a write. It continues if the thread is interrupted, so its result is then unknown.
+   * Blocks for a write. If the thread is interrupted, the write continues and its result is
+   * undetermined.
    */
   public static <T> T awaitWrite(CompletableFuture<T> write) {
     return await(write, RequestException.Kind.UNDETERMINED);

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Drops some entries of a scan and changes the values of the others. The scan's limit counts those
- * that remain. Its calls follow one another.
+ * Drops some entries of a scan and changes the values of the others. The scan's limit applies to
+ * the remaining entries. Calls must not overlap.
  */
 public final class MappedCursor implements Cursor {
   private final Cursor source;
@@ -21,7 +21,7 @@ public final class MappedCursor implements Cursor {
   private Optional<List<Entry>> unmapped = Optional.empty();
 
   /**
-   * @param mapper keeps an entry's key, and sees its value even in a scan of keys only
+   * @param mapper must preserve the entry's key; receives the value even in a keys-only scan
    */
   public MappedCursor(
       Function<ScanSpec, Cursor> scans, ScanSpec spec, Function<Entry, Optional<Entry>> mapper) {
@@ -43,7 +43,7 @@ public final class MappedCursor implements Cursor {
                 .thenApply(this::map));
   }
 
-  /** Yields nothing if the whole page is dropped. */
+  /** Returns empty if the mapper drops every entry of the page. */
   private Optional<List<Entry>> map(List<Entry> page) {
     unmapped = Optional.of(page);
     List<Entry> kept = new ArrayList<>();

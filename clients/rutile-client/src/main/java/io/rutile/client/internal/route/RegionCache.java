@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * while PD is asked in the background. Safe for use by any thread; lookups take no lock.
  */
 public final class RegionCache {
-  /** For this long an unreachable store is skipped, although its followers still point to it. */
+  /** How long an unreachable store is skipped, even if followers still report it as the leader. */
   private static final long AVOIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Cluster cluster;

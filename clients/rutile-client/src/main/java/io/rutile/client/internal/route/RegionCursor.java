@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Scans a range page by page and region by region, in either direction. The protocol limits a page
- * by count, so the count adapts to the entries seen so far to keep pages near {@link #PAGE_BYTES}.
- * Where larger entries follow, a page exceeds the {@link ResponseLimit} and is read again, shorter.
+ * by entry count, so the count is adapted to the entry sizes seen so far to keep pages near {@link
+ * #PAGE_BYTES}. If later entries are larger and a page exceeds the {@link ResponseLimit}, the page
+ * is read again with a lower count.
  */
 public final class RegionCursor implements Cursor {
   private static final int PAGE_BYTES = 1 << 20;
@@ -29,7 +30,8 @@ public final class RegionCursor implements Cursor {
   private static final int PAGE_ENTRIES_MAX = 4096;
 
   /**
-   * TiKV cannot scan backwards from "no bound". This is above all keys of up to 8 KiB, its limit.
+   * TiKV needs an upper bound for a reverse scan. This key sorts above all keys within TiKV's size
+   * limit of 8 KiB.
    */
   private static final byte[] ABOVE_ALL_KEYS = new byte[(8 << 10) + 1];
 
@@ -52,7 +54,7 @@ public final class RegionCursor implements Cursor {
   /** One attempt to read a page. */
   @FunctionalInterface
   public interface PageReader {
-    /** Yields nothing to have the page read again. */
+    /** Yields empty if the page must be read again. */
     CompletableFuture<Optional<List<KvPair>>> read(Route route, Page page, Backoff backoff);
   }
 

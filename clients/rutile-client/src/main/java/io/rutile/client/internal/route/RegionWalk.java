@@ -51,7 +51,7 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
   /** The work on one region. It must be idempotent. */
   @FunctionalInterface
   public interface Visitor {
-    /** Returns why it has to be retried; empty on success. */
+    /** Returns the reason to retry the region, or empty on success. */
     Optional<String> visit(Slice slice);
   }
 

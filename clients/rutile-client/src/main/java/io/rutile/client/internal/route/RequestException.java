@@ -88,7 +88,10 @@ public final class RequestException extends RutileException {
     return "";
   }
 
-  /** The failure of a write that has gone unanswered, and whose last attempt failed this way. */
+  /**
+   * Creates the failure of a write that had an unanswered attempt, and whose last attempt failed
+   * with kind {@code last}.
+   */
   static RequestException undetermined(Kind last, String message, @Nullable Throwable cause) {
     RequestException failure = new RequestException(Kind.UNDETERMINED, message, cause);
     failure.denied = last == Kind.PERMISSION_DENIED;

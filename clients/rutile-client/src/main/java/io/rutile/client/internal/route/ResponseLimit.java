@@ -9,13 +9,13 @@ import io.rutile.client.internal.rpc.Rpc;
 import java.util.List;
 
 /**
- * Bounds the response of a scan, a batch get or a batch of locks, which the protocol limits only by
- * count.
+ * Limits the response size of a scan, a batch get or a batch of locks, which the protocol limits
+ * only by entry count.
  *
- * <p>Such a read gets a call of its own, which is cancelled once its response has passed the limit.
- * That refusal, a gateway's and a store's all make the caller ask for fewer entries, and none
- * disturbs other requests. Only the first attempt of a short read uses the shared stream, which is
- * cheaper.
+ * <p>Such a read is sent as a unary call, which is cancelled once its response exceeds the limit.
+ * Whether this client, a gateway or a store rejects the response, the caller retries with fewer
+ * entries, and other requests are not affected. Only the first attempt of a short read uses the
+ * shared stream, which is cheaper.
  */
 public final class ResponseLimit {
   /** A read of up to this many entries is short. */
@@ -50,7 +50,7 @@ public final class ResponseLimit {
                 return failedFuture(failure);
               }
               List<List<T>> smaller = Lists.partition(batch, shrink(batch.size()));
-              // As retries, the parts stay off the shared stream however short they are.
+              // The parts count as retries, so even short ones are not sent on the shared stream.
               return backoff
                   .redirect("the response is too large")
                   .thenCompose(due ->
@@ -65,8 +65,8 @@ public final class ResponseLimit {
   }
 
   /**
-   * Whether a store, a gateway or this client has refused a response for its size. A lock request
-   * may have taken effect all the same, and is then UNDETERMINED.
+   * Whether a store, a gateway or this client rejected a response as too large. A lock request may
+   * still have taken effect, in which case its failure is UNDETERMINED.
    */
   static boolean isExceeded(Throwable failure) {
     String message = String.valueOf(Futures.unwrap(failure).getMessage());

@@ -89,7 +89,10 @@ public final class Route {
     return withPeer(leader, misses);
   }
 
-  /** This route with the next voter in turn that is not avoided, if there is one. */
+  /**
+   * Returns this route with the next voter that is not avoided as the presumed leader. Keeps the
+   * current peer if there is no such voter.
+   */
   Route withNextPeer(Predicate<Peer> avoided) {
     int peers = meta.getPeersCount();
     int current = meta.getPeersList().indexOf(leader());

@@ -118,7 +118,10 @@ public final class Router {
         || error.hasDiskFull();
   }
 
-  /** A peer that names an unreachable leader will soon learn the new one, so it is asked again. */
+  /**
+   * If the peer reports an unreachable leader, it will soon learn the new one, so the retry goes to
+   * the same peer.
+   */
   private CompletableFuture<Void> onNotLeader(
       Route route, NotLeader refusal, String reason, Backoff backoff) {
     if (!refusal.hasLeader()) {

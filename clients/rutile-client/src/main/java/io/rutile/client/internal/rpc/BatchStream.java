@@ -173,8 +173,8 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   }
 
   /**
-   * The commands fail permanently only if the store rejected the stream before answering any, since
-   * a new stream would fare no better. Otherwise they may be resent.
+   * The commands fail permanently only if the store rejected the stream before answering any
+   * command, since a new stream would be rejected too. Otherwise they may be resent.
    */
   private Status failureOfCommands(Status status) {
     Status.Code code = status.getCode();

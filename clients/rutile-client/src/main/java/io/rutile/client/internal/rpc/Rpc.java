@@ -240,7 +240,7 @@ public record Rpc<Q extends MessageLite, A>(
     return new Rpc<>(method, regionErrorField, slot, Resend.NEVER, responseBytesMax);
   }
 
-  /** This RPC as a call of its own, with a limit on its response. */
+  /** Returns this RPC as a unary call with a limit on the response size. */
   public Rpc<Q, A> unary(int responseBytes) {
     return new Rpc<>(method, regionErrorField, null, resend, responseBytes);
   }

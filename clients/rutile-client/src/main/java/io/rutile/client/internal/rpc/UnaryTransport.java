@@ -39,7 +39,9 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
       call.cancel(reason, null);
     }
 
-    /** gRPC has such a limit too, but logs a line for each frame that arrives beyond it. */
+    /**
+     * gRPC has its own size limit, but it logs a line for each frame that arrives beyond the limit.
+     */
     private void onResponseBytes(long bytes) {
       responseBytes += bytes;
       if (responseBytes > responseBytesMax && !isDone()) {

@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A small file with which an export or import continues after a crash. It is replaced atomically,
- * and a file that is not a checkpoint of the same job is never touched.
+ * A small file from which an export or import resumes after a crash. It is replaced atomically, and
+ * a file that is not a checkpoint of the same job is never touched.
  *
  * @param job one line of ASCII that identifies the work and its cluster
  */
@@ -29,17 +29,17 @@ public record Checkpoint(Path file, String job) {
   private static final int BYTES_MAX = 64 << 10;
 
   /**
-   * Where a job stands.
+   * The progress of a job.
    *
-   * @param position an export's timestamp, or the lines that an import has written
-   * @param tag the ID of an export, or the checksum of those lines
+   * @param position the timestamp of an export, or the number of lines that an import has written
+   * @param tag the ID of an export, or the checksum of the imported lines
    */
   public record State(long position, long tag) {}
 
   /**
-   * Yields nothing if the file is missing or empty.
+   * Returns the saved state, or empty if the file is missing or empty.
    *
-   * @throws IllegalArgumentException if it is anything but a checkpoint of this job
+   * @throws IllegalArgumentException if the file is not a checkpoint of this job
    */
   public Optional<State> load() throws IOException {
     if (Files.exists(file) && !Files.isRegularFile(file)) {

@@ -66,7 +66,7 @@ public final class JsonLines {
   /**
    * Parses a line.
    *
-   * @throws IllegalArgumentException with what is wrong with it
+   * @throws IllegalArgumentException if the line is invalid; the message says why
    */
   public static Entry parse(String line) {
     byte[] key = null;

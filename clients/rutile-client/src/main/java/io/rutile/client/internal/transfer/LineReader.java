@@ -56,7 +56,7 @@ public final class LineReader {
     return lines;
   }
 
-  /** A checksum of those lines, whatever their encoding and line ends. */
+  /** A checksum of the lines returned so far, independent of their encoding and line endings. */
   public long checksum() {
     return checksum.getValue();
   }

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies a commit, so that its outcome can be determined later. Applications store its text, so
  * every later release must read this format: unpadded base64url of a version byte, the components
- * in order, and a CRC-32C of all that.
+ * in order, and a CRC-32C of the preceding bytes.
  *
- * <p>In another cluster or keyspace, the transaction would look as if it had never committed. So
- * would one whose token has lost a character. Both are therefore refused.
+ * <p>If a token were truncated, or used with another cluster or keyspace, its transaction would
+ * appear never to have committed. Such tokens are therefore rejected.
  *
  * @param keyspaceId {@link #NO_KEYSPACE} under API V1
  * @param primary a request key

@@ -28,20 +28,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes one transaction to its commit point. With 1PC or async commit that is the end of the
  * prewrite; with 2PC it is the commit of the primary key. The remaining locks are committed or
- * rolled back in the background. Used once; its steps follow one another.
+ * rolled back in the background. Used once; its steps run sequentially.
  *
- * <p>A failure is reported by what is known about the outcome. If a request that can decide it went
- * unanswered, the result is UNDETERMINED, with a token for {@link Outcomes}, and the locks stay
- * until that or a reader resolves them. Otherwise the transaction is rolled back.
+ * <p>How a failure is reported depends on what is known about the outcome. If a request that can
+ * decide the outcome went unanswered, the result is UNDETERMINED and carries a token for {@link
+ * Outcomes}. The locks then stay until the outcome is settled or a reader resolves them. Otherwise
+ * the transaction is rolled back.
  *
- * <p>A commit ts that a store has chosen is returned only when the TSO has reached it, or the next
- * snapshot could miss the commit. If PD cannot confirm that, the result is UNDETERMINED too. No
- * other failure is reported once the transaction is committed.
+ * <p>A commit ts chosen by a store is returned only after the TSO has reached it, because otherwise
+ * the next snapshot could miss the commit. If PD cannot confirm this, the result is also
+ * UNDETERMINED. No other failure is reported once the transaction is committed.
  *
  * <p>A 1PC request whose response was lost is sent again, and the retry returns the commit ts. If
- * the region has split meanwhile, the retry is a 2PC prewrite, which succeeds on committed keys
- * without saying so. The primary is therefore checked first, or a wrong commit ts would be
- * reported.
+ * the region has split meanwhile, the retry is a 2PC prewrite, which silently succeeds on committed
+ * keys. The status of the primary key is therefore checked first, to avoid reporting a wrong commit
+ * ts.
  */
 final class Committer {
   private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
@@ -93,7 +94,10 @@ final class Committer {
         .thenCompose(this::awaitVisible);
   }
 
-  /** A commit that turns out not to have happened fails with TIMEOUT, and {@link #wasLost}. */
+  /**
+   * Commits, and settles an undetermined result. If the commit turns out not to have happened,
+   * fails with TIMEOUT, and {@link #wasLost} returns true.
+   */
   CompletableFuture<Long> commitAndSettle(Duration timeout) {
     return commit()
         .exceptionallyCompose(failure ->
@@ -179,14 +183,14 @@ final class Committer {
         .whenComplete((commitTs, failure) -> primaryInDoubt = backoff.undetermined());
   }
 
-  /** Yields nothing if a reader has pushed the transaction past the commit ts that was tried. */
+  /** Yields empty if a reader has pushed min_commit_ts above the commit ts that was tried. */
   private CompletableFuture<Optional<Long>> commitPrimary(Backoff backoff) {
     return txn.cluster()
         .timestampFrom(minCommitTs, backoff)
         .thenCompose(commitTs ->
             validation
                 .apply(commitTs)
-                // A long validation must not use up the time for the request that decides.
+                // A long validation must not use up the timeout of the primary's commit request.
                 .thenCompose(valid ->
                     commitPrimary(commitTs, prewriter.validates() ? backoff.fork() : backoff)));
   }
@@ -247,7 +251,10 @@ final class Committer {
     });
   }
 
-  /** Rolls back if the transaction cannot have committed, and fails with what to report. */
+  /**
+   * Rolls back if the transaction cannot have committed, and fails with the exception for the
+   * caller.
+   */
   private CompletableFuture<Long> abort(Throwable failure) {
     if (!primaryInDoubt && !prewriter.inDoubt()) {
       return failedFuture(giveUp(failure));
@@ -255,7 +262,8 @@ final class Committer {
     if (!RequestException.is(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS)) {
       return failedFuture(token().undetermined(Futures.unwrap(failure)));
     }
-    // Some key is not committed and never will be, unless GC has removed its commit record.
+    // The error shows that a key is not committed and never will be, unless GC has removed its
+    // commit record.
     return snapshot
         .checkSafePoint()
         .handle((recent, unproven) -> {
@@ -270,7 +278,10 @@ final class Committer {
     return notCommitted(failure);
   }
 
-  /** A request that cannot commit the transaction leaves no doubt, even if it went unanswered. */
+  /**
+   * Converts a failure to a definite one. An unanswered request that cannot commit the transaction
+   * does not make the outcome undetermined.
+   */
   static RuntimeException notCommitted(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     if (cause instanceof RequestException request) {

@@ -9,14 +9,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks one snapshot against the GC safe point after each of its reads. A store may collect as
- * soon as the safe point has moved, so an answer that PD gave before a read proves nothing.
+ * Checks one snapshot against the GC safe point after each of its reads. A store may run GC as soon
+ * as the safe point has advanced, so a safe point fetched from PD before the read proves nothing.
  *
- * <p>The exception is a timestamp in its first second. A safe point that recent would break every
- * transaction in flight, so it is assumed not to exist, and short transactions never ask PD.
+ * <p>The check is skipped while the timestamp is less than a second old. Such a recent safe point
+ * would break every transaction in flight, so it is assumed not to occur, and short transactions
+ * never query PD.
  *
- * @param safePoint null to check nothing
- * @param youngUntilNanos monotonic time at which the exception ends
+ * @param safePoint null to disable the check
+ * @param youngUntilNanos monotonic time until which the check is skipped
  */
 record GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, long youngUntilNanos) {
   static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);

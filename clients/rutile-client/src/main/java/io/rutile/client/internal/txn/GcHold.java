@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
  * A service safe point that protects a timestamp from GC. It is renewed in the background, so a
  * reader may stall indefinitely, and it expires one TTL after its process dies.
  *
- * <p>Correctness does not depend on it: {@link GcGuard} still checks every read. So a tenant
- * without permission to hold back GC reads without one. Safe for use by any thread.
+ * <p>Correctness does not depend on the hold, because {@link GcGuard} still checks every read. A
+ * tenant without permission to hold back GC therefore reads without a hold. Safe for use by any
+ * thread.
  */
 public final class GcHold {
   private static final Logger LOG = LoggerFactory.getLogger(GcHold.class);
@@ -29,7 +30,10 @@ public final class GcHold {
   private final Duration ttl;
   private final Duration timeout;
 
-  /** The latest update, which always completes normally. All three are guarded by {@code this}. */
+  /**
+   * The latest update, which always completes normally. This field and the next two are guarded by
+   * {@code this}.
+   */
   private CompletableFuture<?> tail = completedFuture(null);
 
   private long renewAtNanos;

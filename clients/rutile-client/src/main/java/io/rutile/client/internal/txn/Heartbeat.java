@@ -67,7 +67,10 @@ final class Heartbeat implements Watchdog.Task {
     return now - startedNanos > LIFETIME_NANOS;
   }
 
-  /** The result is ignored: the lock may not be written yet, and the commit reports a lost one. */
+  /**
+   * The result is ignored: the lock may not be written yet, and if it was lost, the commit reports
+   * that.
+   */
   private CompletableFuture<?> send(ByteString key) {
     Duration timeout = Collections.max(List.of(txn.settings().lockTtl(), txn.settings().timeout()));
     return txn.router()

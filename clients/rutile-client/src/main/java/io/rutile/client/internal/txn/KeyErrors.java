@@ -21,7 +21,7 @@ final class KeyErrors {
   private static final Pattern KEY_TOO_LARGE =
       Pattern.compile("KeyTooLarge \\{ size: \\d+, limit: (\\d{1,9}) }");
 
-  /** How Rutile's stores name the key of a lock that is lost. */
+  /** Matches the key in a Rutile store's error message for a lost lock. */
   private static final Pattern HEX_KEY = Pattern.compile("key: ((?:\\p{XDigit}{2})*+),");
 
   private KeyErrors() {}
@@ -146,7 +146,10 @@ final class KeyErrors {
     return key.find() ? keyspace.userKey(ByteString.fromHex(key.group(1))) : null;
   }
 
-  /** The store measures a key after encoding, which turns each 8 bytes into 9, and adds a group. */
+  /**
+   * The store limits the size of the encoded key. Encoding turns every 8 bytes into 9 and adds a
+   * final group.
+   */
   private static RequestException keyTooLarge(int limit, Keyspace keyspace) {
     int longest = limit / 9 * 8 - 1 - keyspace.prefix().length;
     return new RequestException(

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The transactions whose locks need not stop reads at one timestamp. Requests carry them, so a read
- * also proceeds where a lock cannot be removed: its owner is alive, a follower lags, or the client
- * may only read. Safe for use by any thread.
+ * The transactions whose locks need not block reads at one timestamp. Read requests list them as
+ * resolved or committed locks, so a read can proceed even if a lock cannot be removed because its
+ * owner is alive, a follower lags, or the client is read-only. Safe for use by any thread.
  */
 final class LockBypass {
-  /** Bounds the size of requests. A transaction that is dropped is looked up again if need be. */
+  /** Bounds the size of requests. An evicted transaction is looked up again when needed. */
   private static final int TRANSACTIONS_MAX = 4096;
 
   private final long readTs;

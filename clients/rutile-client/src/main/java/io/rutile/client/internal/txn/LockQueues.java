@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * lock may wait here. Safe for use by any thread.
  */
 final class LockQueues {
-  /** Enough that the store always has a successor for the holder. */
+  /** Large enough that the store always has a waiter ready when the lock is released. */
   private static final int ADMITTED_MAX = 4;
 
   private static final class KeyQueue {
@@ -83,7 +83,8 @@ final class LockQueues {
     if (!queue.waiting.isEmpty()) {
       CompletableFuture<Void> next = queue.waiting.iterator().next();
       queue.waiting.remove(next);
-      // On another thread, or waiters that fail at once would recurse through the whole queue.
+      // Complete on another thread. Otherwise, waiters that fail immediately would recurse through
+      // the whole queue.
       router.cluster().watchdog().schedule(() -> next.complete(null), 0);
     } else if (--queue.admitted == 0) {
       queues.remove(key);

@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * thread.
  */
 public final class LockResolver {
-  /** Locks that one status check decides. The check differs for pessimistic ones. */
+  /** Groups the locks that share one status check. Pessimistic locks need a different check. */
   private record Owner(long startTs, ByteString primary, boolean pessimistic) {}
 
   private final Router router;
@@ -71,7 +71,7 @@ public final class LockResolver {
         .thenApply(done -> bypass.ignorable());
   }
 
-  /** Resolves what it can, and yields the locks whose transactions are alive. */
+  /** Resolves the locks of finished or expired transactions, and yields the locks of live ones. */
   CompletableFuture<List<LockInfo>> resolveForWrite(List<KeyError> errors, Backoff backoff) {
     return resolve(KeyErrors.locksOf(errors, router.keyspace()), new LockBypass(0), backoff);
   }
@@ -85,13 +85,19 @@ public final class LockResolver {
             router.keyspace().userKey(alive.get(0).getKey()));
   }
 
-  /** Lets this client's next transactions pass the locks of one that it is still committing. */
+  /**
+   * Remembers the commit ts while the secondary keys are being committed, so that this client's
+   * later transactions can get past their locks without a status check.
+   */
   void rememberWhile(CompletableFuture<?> secondaries, long startTs, long commitTs) {
     committing.put(startTs, commitTs);
     Async.whenComplete(secondaries, (done, failure) -> committing.remove(startTs));
   }
 
-  /** Resolves or pushes what it can, and yields the locks that are still in the way. */
+  /**
+   * Resolves locks or pushes their min_commit_ts where possible, and yields the locks that still
+   * block the caller.
+   */
   CompletableFuture<List<LockInfo>> resolve(
       List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
     Map<Owner, List<LockInfo>> byOwner = new LinkedHashMap<>();
@@ -109,7 +115,7 @@ public final class LockResolver {
     return all.thenApply(done -> alive);
   }
 
-  /** Yields whether the locks, which have one owner, are out of the caller's way. */
+  /** Resolves the locks of one owner, and yields whether they no longer block the caller. */
   private CompletableFuture<Boolean> resolveOwned(
       List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
     long startTs = locks.get(0).getLockVersion();
@@ -138,10 +144,9 @@ public final class LockResolver {
   }
 
   /**
-   * Finishes all locks that a transaction has left in the region of one of them, if it has ended or
-   * expired.
+   * If the lock's transaction has ended or expired, resolves all of its locks in the lock's region.
    *
-   * @return false if the transaction is alive; it is not disturbed
+   * @return false if the transaction is alive, in which case it is left untouched
    */
   public CompletableFuture<Boolean> resolveRegion(LockInfo lock, Backoff backoff) {
     return statusCheck

@@ -14,27 +14,28 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settles a commit in doubt from the transaction's own records, as {@code
+ * Settles an undetermined commit from the transaction's own records, as {@code
  * specs/PercolatorOutcome.tla} specifies. Every commit mode leaves a commit record on the primary
  * key, even if that key is only locked.
  *
- * <p>It treats the transaction as a resolver treats an expired one. Unless the transaction has
- * committed, that leaves a protected rollback record, on which any late request fails.
+ * <p>The transaction is resolved as if it had expired. Unless it has committed, this leaves a
+ * protected rollback record, which makes any late request fail.
  *
  * <p>Once GC has removed the commit record, the same rollback succeeds on a committed transaction.
- * So "not committed" counts only if PD's safe point, read afterwards, has not passed the start ts.
- * Stateless.
+ * So a result of "not committed" is trusted only if PD's safe point, read afterwards, has not
+ * passed the start ts. Stateless.
  *
- * @param safePoint null for the clients that never settle
+ * @param safePoint null for clients that never settle a commit
  */
 record Outcomes(Router router, @Nullable SafePoint safePoint) {
   /**
-   * Yields the commit ts once new snapshots have the commit, or 0 if the transaction will never
-   * commit. Fails with SNAPSHOT_TOO_OLD if the evidence may be gone.
+   * Yields the commit ts once the commit is visible to new snapshots, or 0 if the transaction will
+   * never commit. Fails with SNAPSHOT_TOO_OLD if GC may have removed the commit record.
    */
   CompletableFuture<Long> settle(CommitToken token, Backoff backoff) {
     SafePoint gc = requireNonNull(safePoint);
-    // The first check only avoids writing a rollback record where replicas are collecting.
+    // The first check only avoids writing a rollback record below the safe point, where replicas
+    // may be running GC.
     return gc.check(token.startTs(), backoff)
         .thenCompose(recent -> decide(token, backoff))
         .thenCompose(commitTs ->
@@ -69,7 +70,10 @@ record Outcomes(Router router, @Nullable SafePoint safePoint) {
                         backoff.pause("transaction " + token.startTs() + " has not ended"))));
   }
 
-  /** Below the safe point, a commit record is still proof, but its absence is not. */
+  /**
+   * Below the safe point, a commit record still proves a commit, but a missing record does not
+   * prove a rollback.
+   */
   private CompletableFuture<Long> findCommitRecord(
       CommitToken token, Throwable tooOld, Backoff backoff) {
     return new StatusCheck(router)

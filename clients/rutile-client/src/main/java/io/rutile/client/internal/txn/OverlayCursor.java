@@ -25,7 +25,10 @@ final class OverlayCursor implements Cursor {
   /** The writes that the scan has not passed yet, in its direction. An empty value is a delete. */
   private final NavigableMap<byte[], Optional<byte[]>> own;
 
-  /** The pending increments by key. {@code own} has their results for a missing stored value. */
+  /**
+   * The pending increments by key. For these keys, {@code own} holds the result that applies if no
+   * value is stored.
+   */
   private final Map<byte[], Long> increments;
 
   private long remaining;

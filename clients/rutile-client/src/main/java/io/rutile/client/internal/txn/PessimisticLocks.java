@@ -36,13 +36,13 @@ import org.jspecify.annotations.Nullable;
  * first key that is locked becomes the primary. A key is locked only once: if a failover has lost
  * its lock, locking it again could hide another transaction's write.
  *
- * <p>Locking is fair. A request for one key waits at the store, which hands the lock to the oldest
- * waiter together with the latest value (ForceLock). A request for several keys cannot do that, so
- * it is split around any key that it finds contended. A late duplicate of a ForceLock request can
- * retake a lost lock over a newer version, so the prewrite states each lock's for_update_ts.
+ * <p>Locking is fair. A single-key request waits at the store, which hands the lock to the oldest
+ * waiter together with the latest value (ForceLock). A multi-key request cannot use ForceLock, so
+ * it is split around any contended key. A late duplicate of a ForceLock request can reacquire a
+ * lost lock on top of a newer version, so the prewrite includes the expected for_update_ts of each
+ * lock.
  *
- * <p>Operations run one after another in the order of their calls, so only one touches the state at
- * a time.
+ * <p>Operations run sequentially in call order, so only one accesses the state at a time.
  */
 final class PessimisticLocks {
   /** How long a store may keep a request waiting before the client checks on the lock's owner. */
@@ -58,7 +58,7 @@ final class PessimisticLocks {
   /** The for_update_ts of each held lock. */
   private final Map<ByteString, Long> lockedAt = new HashMap<>();
 
-  /** Keys whose request went unanswered, and which may be locked all the same. */
+  /** Keys whose lock request went unanswered, and which may therefore be locked. */
   private final Set<ByteString> maybeHeld = new HashSet<>();
 
   private @Nullable ByteString primary;
@@ -165,11 +165,13 @@ final class PessimisticLocks {
             .setForUpdateTs(forUpdateTs)
             .setLockTtl(txn.lockTtlMillis())
             .setIsFirstLock(held.isEmpty() && keys.size() == 1)
-            // Half of what is left, so that a timeout can name the lock's owner.
+            // Wait at most half of the remaining time, so that a timeout error can name the lock's
+            // owner.
             .setWaitTimeout(Math.max(1, Math.min(WAIT_MILLIS, backoff.remainingMillis() / 2)))
             .setWakeUpMode(keys.size() == 1 ? WakeUpModeForceLock : WakeUpModeNormal)
             .setReturnValues(true)
-            // The prewrite inherits this, and a validator's locks must not be pushed.
+            // The prewrite inherits this value, and the locks of a transaction that validates its
+            // reads must not be pushed.
             .setMinCommitTs(txn.settings().serializable() ? 0 : forUpdateTs + 1);
     keys.forEach(
         key -> request.addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(key)));
@@ -218,7 +220,7 @@ final class PessimisticLocks {
     lockedAt.put(key, forUpdateTs);
   }
 
-  /** Completes when a refused request is worth repeating, and fails if it never will be. */
+  /** Completes when a rejected lock request can be retried, and fails if a retry cannot succeed. */
   private CompletableFuture<Void> clearWay(List<KeyError> errors, Backoff backoff) {
     KeyError error = errors.get(0);
     if (error.hasConflict() && !KeyErrors.isRolledBack(error)) {
@@ -246,7 +248,7 @@ final class PessimisticLocks {
     return maybeHeld.isEmpty() ? completedFuture(null) : release(maybeHeld, txn.backoff());
   }
 
-  /** Part of an enqueued operation. */
+  /** Releases all locks, confirmed or not. Part of an enqueued operation. */
   CompletableFuture<Void> releaseAll(Backoff backoff) {
     maybeHeld.addAll(held.keySet());
     return release(maybeHeld, backoff);

@@ -27,12 +27,14 @@ import java.util.concurrent.TimeUnit;
  * all keys fit one request, and for async commit when the primary lock can list them all. A store
  * may decline either, and the transaction then falls back to 2PC.
  *
- * <p>With both, the store chooses a commit ts above all its reads, and one of those may have been
- * ahead of the TSO. Each request therefore caps the commit ts at {@link #COMMIT_WINDOW} from now.
+ * <p>With 1PC and async commit, the store chooses a commit ts above every read that it has served,
+ * and such a read may have used a timestamp ahead of the TSO. Each request therefore caps the
+ * commit ts at {@link #COMMIT_WINDOW} from now.
  *
- * <p>A transaction that validates its reads uses neither, because they decide before it could. Its
- * locks also have no min_commit_ts, so readers wait for them. Each push would force another
- * validation, and a steady stream of readers would starve it.
+ * <p>A transaction that validates its reads uses neither mode, because both would commit it before
+ * the validation. Its locks also have no min_commit_ts, so readers wait for them instead of pushing
+ * them. Each push would force another validation, and a steady stream of readers would starve the
+ * transaction.
  *
  * <p>Used once. Responses arrive on any thread, so the mutable state is guarded by {@code this}.
  */
@@ -43,7 +45,8 @@ final class Prewriter {
   private static final int ASYNC_KEY_BYTES_MAX = 4096;
 
   /**
-   * A prewrite that takes longer falls back to 2PC; a commit waits at most this long for the TSO.
+   * A prewrite that takes longer than this falls back to 2PC. It also bounds how long a commit
+   * waits for the TSO.
    */
   static final Duration COMMIT_WINDOW = Duration.ofSeconds(1);
 
@@ -66,7 +69,9 @@ final class Prewriter {
 
   private long tsoNanos;
 
-  /** No lock that a store wrote before it fell back to 2PC has a greater min_commit_ts. */
+  /**
+   * An upper bound on the min_commit_ts of any lock that a store wrote before it fell back to 2PC.
+   */
   private long fallbackTs;
 
   /**
@@ -126,7 +131,7 @@ final class Prewriter {
     return inDoubt;
   }
 
-  /** Whether that was a 1PC request. */
+  /** Whether a 1PC request went unanswered. */
   synchronized boolean onePcInDoubt() {
     return onePcInDoubt;
   }
@@ -138,7 +143,8 @@ final class Prewriter {
 
   CompletableFuture<Void> run() {
     Backoff backoff = txn.backoff();
-    // A fresh timestamp orders this commit after all that were acknowledged before it began.
+    // A fresh timestamp orders this commit after all commits that were acknowledged before it
+    // began.
     CompletableFuture<Long> floor =
         async || mayUseOnePc
             ? txn.cluster().timestamp(backoff)
@@ -236,7 +242,8 @@ final class Prewriter {
   private synchronized void onSuccess(PrewriteRequest.Builder request, PrewriteResponse response) {
     mayHaveLocked = true;
     if (request.getTryOnePc()) {
-      // A retry that finds its earlier attempt committed may report that as min_commit_ts.
+      // If a retry finds that its earlier attempt committed, the store may return the commit ts in
+      // min_commit_ts.
       onePcCommitTs =
           response.getOnePcCommitTs() != 0
               ? response.getOnePcCommitTs()
@@ -245,15 +252,17 @@ final class Prewriter {
     async &= response.getMinCommitTs() != 0;
     minCommitTs = Math.max(minCommitTs, response.getMinCommitTs());
     if (response.getMinCommitTs() == 0 && request.getMutationsCount() > 1) {
-      // The store may have fallen back after some of the keys, and does not say what those got.
+      // The store may have fallen back after locking some of the keys, and does not report their
+      // min_commit_ts.
       fallbackTs = Math.max(fallbackTs, request.getMaxCommitTs());
     }
   }
 
   /**
-   * Stores detect no deadlocks between prewrites, and heartbeats would keep one alive. So a
-   * transaction that may hold locks waits only for older ones that are themselves committing, and
-   * otherwise gives way. It cannot give way while an earlier attempt may still arrive.
+   * Stores do not detect deadlocks between prewrites, and heartbeats would keep such a deadlock
+   * alive. So a transaction that may hold locks waits only for older transactions that are
+   * themselves committing, and otherwise aborts. It cannot abort while an earlier prewrite attempt
+   * may still reach the store.
    */
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
@@ -280,9 +289,9 @@ final class Prewriter {
   }
 
   /**
-   * Whether an earlier prewrite that is still in flight could succeed after this refusal. It would
-   * amend the lost lock if the lock that replaced it is also removed, and would accept a lock that
-   * a delayed request has reacquired.
+   * Whether an earlier prewrite that is still in flight could succeed despite this error. That
+   * prewrite would amend the lost pessimistic lock if the lock that replaced it is also removed,
+   * and would accept a lock that a delayed request has reacquired.
    */
   private boolean mayRegainLock(KeyError error) {
     return KeyErrors.isLockTaken(error) || (KeyErrors.isLockLost(error) && locks.mayLockLate());

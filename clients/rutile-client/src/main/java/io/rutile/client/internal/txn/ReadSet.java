@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The keys and ranges that a serializable transaction has seen of its snapshot, by the user's key.
- * Beyond its limit it forgets everything. Only a commit that needs validation then fails, so a
+ * The user keys and ranges that a serializable transaction has read from its snapshot. Once the set
+ * exceeds its limit, it is cleared. After that, only a commit that needs validation fails, so a
  * read-only transaction can read any amount. Guarded by its transaction.
  */
 final class ReadSet {

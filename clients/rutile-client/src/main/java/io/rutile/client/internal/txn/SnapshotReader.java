@@ -161,7 +161,10 @@ public final class SnapshotReader {
             Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
   }
 
-  /** The pairs of a response that met no lock; otherwise nothing, once a retry is due. */
+  /**
+   * Returns the pairs if the response has no locks. Otherwise resolves or waits for the locks and
+   * returns empty, so that the caller retries.
+   */
   private CompletableFuture<Optional<List<KvPair>>> unlocked(
       KeyError ofResponse, List<KvPair> pairs, Backoff backoff) {
     List<KeyError> errors = KeyErrors.ofRead(ofResponse, pairs);

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The keys and ranges that a transaction has read from its snapshot. A transaction that reads more
- * than is remembered counts as having read everything, which can only add conflicts. Guarded by its
+ * The keys and ranges that a transaction has read from its snapshot. A transaction that exceeds the
+ * tracking limits is treated as having read every key, which can only add conflicts. Guarded by its
  * transaction.
  */
 final class SnapshotReads {

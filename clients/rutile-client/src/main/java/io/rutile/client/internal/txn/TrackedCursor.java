@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Reports the range that a scan has revealed to the application: up to the last entry that it has
- * seen, or all of it once the entries have run out before the limit. The rest of a page that was
- * fetched ahead does not count. Its calls follow one another.
+ * Reports the range that a scan has exposed to the application. The range extends to the last entry
+ * that the application has seen, or covers the whole scan if the entries ran out before the limit.
+ * Prefetched entries that have not been seen do not count. Calls must not overlap.
  */
 final class TrackedCursor implements Cursor {
   private final Cursor source;

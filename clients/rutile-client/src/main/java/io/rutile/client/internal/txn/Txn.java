@@ -31,21 +31,22 @@ import org.jspecify.annotations.Nullable;
  * A transaction. It reads a snapshot overlaid with its own writes, buffers those writes, and
  * commits all of them or none.
  *
- * <p>A written key is protected in one of two ways: by a pessimistic lock since it was read, or by
- * the prewrite's check that it has not changed since the start ts. A lock replaces that check only
- * if the write cannot depend on an older value. So the check stays for a key that was also read
- * from the snapshot, and for one that was written before it was locked. Adding a lock therefore
- * never hides a conflict. A pessimistic transaction that has not scanned has seen nothing of its
- * snapshot: it locks its blind writes just before it commits, and needs no check.
+ * <p>A written key is protected in one of two ways: by a pessimistic lock held since the key was
+ * read, or by the prewrite's check that the key has not changed since the start ts. A lock replaces
+ * that check only if the write cannot depend on an older value. So the check still applies to a key
+ * that was also read from the snapshot, and to a key that was written before it was locked. Adding
+ * a lock therefore never hides a conflict. A pessimistic transaction that has not scanned has not
+ * read from its snapshot at all, so it locks its blind writes just before it commits and needs no
+ * check.
  *
  * <p>An increment is buffered as a delta, and its key is locked just before the commit. A read of
- * that key adds the delta to what it finds, and is otherwise a read like any other.
+ * that key adds the delta to the stored value, and otherwise behaves like any other read.
  *
  * <p>A serializable transaction also validates the snapshot reads of keys that it does not write,
  * so that all its reads hold at its commit ts.
  *
- * <p>Safe for use by any thread. The state, the buffer and the reads are guarded by {@code this};
- * once the transaction has left {@code ACTIVE}, only its commit changes the last two.
+ * <p>Safe for use by any thread. The state, the buffer and the reads are guarded by {@code this}.
+ * Once the transaction has left {@code ACTIVE}, only its commit changes the buffer and the reads.
  */
 public final class Txn {
   private enum State {
@@ -266,7 +267,10 @@ public final class Txn {
         .whenComplete((commitTs, failure) -> onCommitted(failure));
   }
 
-  /** Whether its writes have taken effect, or still may without another call. */
+  /**
+   * Whether the transaction's writes have taken effect, or may still take effect without a further
+   * call.
+   */
   public synchronized boolean mayHaveCommitted() {
     return switch (state) {
       case ACTIVE, ROLLED_BACK -> false;
@@ -282,15 +286,16 @@ public final class Txn {
   }
 
   /**
-   * What to report to a caller that has stopped waiting for the commit. Without a primary key there
-   * is no token yet, so a commit that has not got that far is stopped instead.
+   * Returns the exception for a caller that was interrupted while waiting for the commit. There is
+   * no commit token until a primary key is chosen, so a commit that has not reached that point is
+   * cancelled instead.
    */
   public synchronized RequestException onInterrupted(RequestException interrupt) {
     interrupted = true;
     return committer == null ? interrupt : committer.token().undetermined(interrupt);
   }
 
-  /** Runs every step before the prewrite. Yields nothing if there is nothing to commit. */
+  /** Runs every step before the prewrite. Yields empty if there is nothing to commit. */
   private CompletableFuture<Optional<Committer>> prepare(
       WriteBuffer writes, boolean lockBlindWrites) {
     List<byte[]> toLock = new ArrayList<>(writes.increments().keySet());
@@ -385,7 +390,9 @@ public final class Txn {
     return Optional.of(prepared);
   }
 
-  /** The safe point comes last, because GC can remove the versions that validation looks for. */
+  /**
+   * The safe point is checked last, because GC can remove the versions that validation looks for.
+   */
   private CompletableFuture<?> validate(ReadSet.Unprotected unprotected, long commitTs) {
     return unprotected.isEmpty()
         ? completedFuture(null)

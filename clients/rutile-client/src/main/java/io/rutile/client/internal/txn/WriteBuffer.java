@@ -21,8 +21,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The uncommitted writes of a transaction, by the user's key. The last write to a key wins, but the
- * condition of an insert outlives later writes. Guarded by its transaction.
+ * The uncommitted writes of a transaction, by user key. The last write to a key wins, but an
+ * insert's requirement that the key does not exist still applies after later writes. Guarded by its
+ * transaction.
  */
 final class WriteBuffer {
   /** An empty value is a delete. */
@@ -36,7 +37,9 @@ final class WriteBuffer {
 
   private final Keyspace keyspace;
 
-  /** The first key that was inserted over a value of this transaction's own. */
+  /**
+   * The first key that was inserted although this transaction had already written a value for it.
+   */
   private byte @Nullable [] duplicate;
 
   WriteBuffer(Keyspace keyspace) {

@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Resolves the locks of transactions that have ended or expired. Readers do that for the keys they
- * need, but a lock that no one reads would hold back a resolved ts until the next GC. Safe for use
- * by any thread.
+ * Resolves the locks of transactions that have ended or expired. Readers resolve the locks that
+ * they encounter, but a lock on a key that no one reads would hold back the resolved ts until the
+ * next GC. Safe for use by any thread.
  */
 final class AbandonedLocks {
   private static final int PAGE_LOCKS = 256;
@@ -69,7 +69,8 @@ final class AbandonedLocks {
           CompletableFuture<?> done = CompletableFuture.completedFuture(null);
           for (LockInfo lock : locks) {
             if (changesValue(lock) && checked.add(lock.getLockVersion())) {
-              // A failure, such as a primary key that is unavailable, must not shield later locks.
+              // A failure, such as an unavailable primary key, must not keep the remaining locks
+              // from being resolved.
               done =
                   done.thenCompose(previous ->
                       resolver.resolveRegion(lock, backoff).exceptionally(failure -> false));

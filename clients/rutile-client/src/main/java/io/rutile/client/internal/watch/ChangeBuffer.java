@@ -9,14 +9,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts the changes of a watch, and hands them to its consumer once nothing can precede them.
+ * Sorts the changes of a watch, and hands each one to the consumer once no earlier change can
+ * arrive.
  *
- * <p>It holds the changes from {@link #floor} up to {@link #ceiling}. Normally there is no ceiling.
- * When a change is dropped for lack of memory, or arrives without its value, the ceiling is lowered
- * to it and all later changes are ignored. Once the consumer reaches the ceiling, it becomes the
- * floor of a {@link #rewind}. The first change is never dropped, so each pass makes progress.
+ * <p>The buffer holds the changes from {@link #floor} up to {@link #ceiling}. Normally there is no
+ * ceiling. When a change is dropped for lack of memory, or arrives without its value, the ceiling
+ * is lowered to that change and all later changes are ignored. Once the consumer reaches the
+ * ceiling, {@link #rewind} makes it the new floor. The first change is never dropped, so each pass
+ * makes progress.
  *
- * <p>The watch thread fills it and any thread may consume. Callbacks run outside the monitor.
+ * <p>The watch thread fills the buffer, and any thread may consume from it. Callbacks run outside
+ * the monitor.
  */
 public final class ChangeBuffer {
   private static final Version NO_CEILING = Version.position(Long.MAX_VALUE, ByteString.EMPTY);
@@ -64,7 +67,7 @@ public final class ChangeBuffer {
     }
   }
 
-  /** There is a change at this position, but its value is unknown. */
+  /** Records that a change exists at this position, but its value is unknown. */
   synchronized void addMissing(Version position) {
     if (isWanted(position) && !changes.contains(position)) {
       while (!changes.isEmpty() && position.isBefore(changes.last())) {
@@ -101,17 +104,20 @@ public final class ChangeBuffer {
     return changes.isEmpty() ? 0 : changes.first().bytes();
   }
 
-  /** Every change up to the timestamp has been added. */
+  /** Advances the resolved ts. Every change up to the timestamp must have been added. */
   void advance(long timestamp) {
     synchronized (this) {
-      if (!closed) { // A closed buffer ignores changes, so its checkpoint must stay.
+      if (!closed) { // A closed buffer ignores changes, so its checkpoint must not advance.
         resolvedTs = Math.max(resolvedTs, timestamp);
       }
     }
     wakeConsumer();
   }
 
-  /** Whether it has everything below its ceiling, so that subscriptions are of no use. */
+  /**
+   * Whether every change below the ceiling has arrived, so that the subscriptions are no longer
+   * needed.
+   */
   synchronized boolean isFull() {
     return resolvedTs >= ceiling.commitTs();
   }
@@ -121,7 +127,8 @@ public final class ChangeBuffer {
   }
 
   /**
-   * Opens an exhausted buffer for what it had ignored; returns the checkpoint to subscribe from.
+   * Makes an exhausted buffer accept the changes that it had ignored. Returns the checkpoint to
+   * subscribe from.
    */
   synchronized long rewind() {
     floor = ceiling;
@@ -130,7 +137,10 @@ public final class ChangeBuffer {
     return resolvedTs;
   }
 
-  /** The consumer gets the failure after the changes that are complete. */
+  /**
+   * Fails the buffer. The consumer gets the failure after it has consumed the changes up to the
+   * resolved ts.
+   */
   void fail(RuntimeException cause) {
     synchronized (this) {
       failure = failure == null ? cause : failure;

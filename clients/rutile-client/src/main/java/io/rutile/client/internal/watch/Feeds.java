@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The cluster's change feeds as a watch sees them. All keys are request keys, and an empty end is
- * no bound. Called on the watch thread, which also runs the listeners; futures complete on any. A
- * future that fails with a timeout is worth repeating, and any other failure is final.
+ * The cluster's change feeds, as seen by a watch. All keys are request keys, and an empty end is
+ * unbounded. Methods are called on the watch thread, which also runs the listeners; futures
+ * complete on any thread. A call that times out can be retried, and any other failure is final.
  */
 public interface Feeds {
   /** The region of a key. */
@@ -17,7 +17,7 @@ public interface Feeds {
   /** The GC safe point, as read from PD after this call. */
   CompletableFuture<Long> safePoint();
 
-  /** Completes when it is time to try again after so many consecutive failures. */
+  /** Completes when the next attempt is due, given the number of consecutive failures. */
   CompletableFuture<Void> pause(int failures);
 
   /** A region, in one epoch, on the store that is believed to lead it. */
@@ -44,7 +44,7 @@ public interface Feeds {
     /** Tries to get the resolved ts moving again, by resolving abandoned locks. */
     CompletableFuture<?> unblock();
 
-    /** Whether the region is by now known to be led elsewhere. Makes no request. */
+    /** Whether the region is now known to have a different leader. Sends no request. */
     boolean hasMoved();
 
     /** Ends the subscription. The listener gets no further events. */
@@ -58,9 +58,9 @@ public interface Feeds {
     void onResolved(long timestamp);
 
     /**
-     * The subscription is over.
+     * Called when the subscription has ended.
      *
-     * @param verdict fails if subscribing again is futile
+     * @param verdict fails if resubscribing cannot succeed
      */
     void onEnded(Supplier<CompletableFuture<Void>> verdict);
   }

@@ -27,7 +27,8 @@ import java.util.function.Supplier;
  */
 public final class RangeWatch implements Subscription.Owner {
   /**
-   * Regions that are subscribed to together share a request id, and so their resolved ts events.
+   * Regions that are subscribed to together share a request ID, and therefore share resolved ts
+   * events.
    */
   private record Request(long id, Set<Long> regions) {}
 
@@ -179,10 +180,10 @@ public final class RangeWatch implements Subscription.Owner {
   }
 
   /**
-   * To be called every second. A store that freezes or is cut off ends no subscriptions, so a
-   * silent one is replaced once its region has moved.
+   * Called once a second. A frozen or partitioned store does not end its subscriptions, so a silent
+   * subscription is replaced once its region has moved.
    *
-   * @return the other subscriptions whose resolved ts has stalled
+   * @return the remaining subscriptions whose resolved ts has stalled
    */
   List<Subscription> tick() {
     List<Subscription> stalled = new ArrayList<>();

@@ -87,7 +87,8 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
     byte[] start = target.start();
     byte[] end = target.end();
     if (unblocks++ % 2 == 1) {
-      // A store may compute one resolved ts for the whole region, so that any of its locks counts.
+      // A store may compute one resolved ts for the whole region, so any lock in the region can
+      // hold it back.
       byte[] first = router.keyspace().toRequest(Bytes.EMPTY);
       start = Bytes.compare(route.start(), first) > 0 ? route.start() : first;
       end = Bytes.smallerEnd(route.end(), router.keyspace().endToRequest(Bytes.EMPTY));
@@ -122,7 +123,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   @Override
   public void onError(Error error) {
     if (error.hasCompatibility()) {
-      // The protocol has no error for a history that is incomplete, so Rutile uses this one.
+      // The protocol has no error for incomplete history, so Rutile reuses the compatibility error.
       String text = error.getCompatibility().getRequiredVersion();
       if (text.startsWith("missed changes")) {
         fail(
@@ -176,8 +177,8 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   }
 
   /**
-   * One forbidden range closes the stream that all watches share. To see whether it was this one,
-   * asks for it on a stream of its own, in region 0, which does not exist.
+   * A permission error for one range closes the stream that all watches share. To find out whether
+   * this range was the cause, requests it on a separate stream, using the nonexistent region 0.
    */
   private CompletableFuture<Void> checkPermission() {
     CompletableFuture<Void> verdict = new CompletableFuture<>();

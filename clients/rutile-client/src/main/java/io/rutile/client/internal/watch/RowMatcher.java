@@ -30,7 +30,10 @@ final class RowMatcher {
   private long bytes;
   private boolean initialized;
 
-  /** Whether prewrites were dropped, so that a COMMIT without one says nothing about the scan. */
+  /**
+   * Whether prewrites were dropped. If so, a COMMIT without a prewrite does not imply that the scan
+   * has delivered the row.
+   */
   private boolean lossy;
 
   RowMatcher(long checkpointTs, ChangeBuffer buffer, MemoryUse memory) {
@@ -66,7 +69,7 @@ final class RowMatcher {
   private void onPrewrite(Row row) {
     boolean mayBeHeartbeat = row.getOpType() == Row.OpType.PUT && row.getValue().isEmpty();
     if (lossy && (mayBeHeartbeat || row.getGeneration() > 0)) {
-      return; // The row that it has to be compared with may be gone.
+      return; // The earlier prewrite that this row has to be compared with may have been dropped.
     }
     Row known = prewrites.get(LockId.of(row));
     if (known == null
@@ -97,7 +100,7 @@ final class RowMatcher {
       emit(outcome.getCommitTs(), prewrite);
     } else if ((initialized || lossy) && outcome.getCommitTs() > checkpointTs) {
       buffer.addMissing(Version.position(outcome.getCommitTs(), outcome.getKey()));
-    } // Otherwise the scan has found it committed.
+    } // Otherwise the incremental scan has found the row already committed.
   }
 
   private void emit(long commitTs, Row row) {
@@ -107,7 +110,7 @@ final class RowMatcher {
     }
   }
 
-  /** Frees all memory. The changes that this affects are read from the store again later. */
+  /** Frees all memory. The affected changes are read from the store again later. */
   void shed() {
     lossy |= bytes > 0;
     prewrites.values().forEach(row -> account(-sizeOf(row)));

@@ -20,7 +20,8 @@ import java.util.concurrent.Executor;
 
 /**
  * One {@code EventFeedV2} stream, which carries all of a client's subscriptions to a store. It is
- * read as fast as the watch thread works, never as slowly as a consumer. Owned by the watch thread.
+ * read as fast as the watch thread can process events, however slow the consumers are. Owned by the
+ * watch thread.
  */
 final class StoreStream {
   private static final Metadata.Key<String> FEATURES =
@@ -88,7 +89,10 @@ final class StoreStream {
     }
   }
 
-  /** One message serves all regions of a request, so it waits for the current task to end. */
+  /**
+   * Asks the store to advance the resolved ts. One message covers all regions of a request, so
+   * sending is deferred until the current task ends.
+   */
   void hurry(long requestId, long timestamp) {
     if (!storeHurries) {
       return; // TiKV would crash on NotifyTxnStatus.

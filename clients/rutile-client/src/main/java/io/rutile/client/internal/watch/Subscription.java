@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A watch's subscription to one span. It passes no resolved ts on until the store has finished its
- * scan and PD has then confirmed that GC had not passed the checkpoint, which TiKV does not check.
- * Owned by the watch thread.
+ * A watch's subscription to one span. It forwards no resolved ts until the store has finished its
+ * incremental scan and PD has then confirmed that GC has not passed the checkpoint, because TiKV
+ * does not check this. Owned by the watch thread.
  */
 final class Subscription implements Feeds.Listener {
   /** Stores send a resolved ts every second, so this many ticks of silence are suspicious. */
@@ -25,7 +25,7 @@ final class Subscription implements Feeds.Listener {
     /** Runs {@code then} on the watch thread, unless the GC safe point is above the checkpoint. */
     void checkSafePoint(Subscription subscription, long checkpointTs, Runnable then);
 
-    /** Rows have arrived, the newest of them committed at this timestamp, or 0. */
+    /** Called after rows have arrived, with their highest commit ts, or 0 if they have none. */
     void onRows(long commitTs);
 
     void onResolved(Subscription subscription, long timestamp);
@@ -45,7 +45,10 @@ final class Subscription implements Feeds.Listener {
   private boolean verified;
   private long receivedTs;
 
-  /** The store is hurrying its resolved ts to here, as it does by itself for its own commits. */
+  /**
+   * The timestamp to which the store is already advancing its resolved ts early. The store does
+   * this unasked for its own commits.
+   */
   private long hurriedTs;
 
   private int silentTicks;
@@ -96,8 +99,9 @@ final class Subscription implements Feeds.Listener {
   }
 
   /**
-   * Whether the store has broken the promise of a resolved ts. The checkpoint is no such promise:
-   * it may be any timestamp, and a transaction below it may still be committing its keys.
+   * Whether the row is a commit at or below a resolved ts that was already received. The checkpoint
+   * gives no such guarantee: it may be any timestamp, and a transaction below it may still be
+   * committing its keys.
    */
   private boolean isLate(Row row) {
     return (row.getType() == LogType.COMMIT || row.getType() == LogType.COMMITTED)
@@ -143,7 +147,10 @@ final class Subscription implements Feeds.Listener {
     owner.onEnded(this, verdict);
   }
 
-  /** Asks for the resolved ts that a commit waits for, unless an earlier request is still open. */
+  /**
+   * Asks the store to advance the resolved ts to a commit ts, unless an earlier request is still
+   * pending.
+   */
   void hurry(long commitTs) {
     if (verified && commitTs > span.resolvedTs() && hurriedTs <= span.resolvedTs()) {
       hurriedTs = commitTs;

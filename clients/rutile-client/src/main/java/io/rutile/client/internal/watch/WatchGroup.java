@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The watches of one client, and the memory limit that they share. Owned by the watch thread. */
 public final class WatchGroup {
-  /** An overloaded store stalls all its watches, which must not add much to its load. */
+  /**
+   * An overloaded store stalls all of its watches, and unblocking them must not add much to its
+   * load.
+   */
   private static final int UNBLOCKS_PER_TICK = 32;
 
   private final Feeds feeds;

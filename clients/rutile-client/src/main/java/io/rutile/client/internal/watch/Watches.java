@@ -81,8 +81,8 @@ public final class Watches {
   }
 
   /**
-   * See {@link ChangeBuffer#whenReady}. The detour through the watch thread keeps a callback that
-   * asks again from recursing.
+   * See {@link ChangeBuffer#whenReady}. Going through the watch thread prevents recursion when the
+   * callback registers itself again.
    */
   public void whenReady(ChangeBuffer buffer, Runnable callback) {
     synchronized (this) {
@@ -135,7 +135,8 @@ public final class Watches {
   }
 
   /**
-   * An executor would swallow the failure, and a watch that has missed an event must not continue.
+   * Fails all watches if a task throws. The executor would swallow the exception, and a watch that
+   * has missed an event must not continue.
    */
   private void run(Runnable task) {
     try {
