@@ -22,20 +22,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out when a store has caught up after its start, so that the next store may stop. It only
- * observes the store. Owned by: the thread that calls {@link #poll}.
+ * Detects when a store has caught up after its start, so that the next store may be stopped. It
+ * only observes the store. Owned by: the thread that calls {@link #poll}.
  *
- * <p>The store must accept leaders, and each replica must have served a follower read, or hibernate
- * (which takes the whole log) under a store that has answered one. A replica's own indexes would
- * prove nothing: one that its leader cannot reach, or that needs a snapshot, does not know how far
- * behind it is. Only PD knows which replicas a new or rebuilt store still lacks.
+ * <p>The store must accept leaders. Each replica must either have served a follower read, or be
+ * hibernating (which requires the whole log) under a leader whose store has answered such a read. A
+ * replica's own indexes would prove nothing: a replica that its leader cannot reach, or that needs
+ * a snapshot, cannot tell how far behind it is. Only PD knows which replicas a new or rebuilt store
+ * still lacks.
  *
  * <p>A region is ignored while most of its stores are down, so that stores can be started one after
- * another. Store liveness cannot decide that, since it also reports a store as down that still
- * dials this one's old IP address.
+ * another. Store liveness is not used for this, because it also reports a store as down if that
+ * store still dials this store's old IP address.
  *
  * <p>A store with corrupt data has not caught up, since PD may remove its replicas at any time. The
- * repair also voids what a check has confirmed, so a new check must then take its place.
+ * repair also invalidates what this check has confirmed, so the caller must then start a new check.
  */
 public final class CatchUpCheck {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpCheck.class);
@@ -177,7 +178,8 @@ public final class CatchUpCheck {
   }
 
   /**
-   * Any thread. A read is repeated if the leader changes, so another store may have answered it.
+   * Any thread. A read is retried if the leader changes, so the answer counts only if the leader is
+   * still the same.
    */
   private void onAnswered(long regionId, Peer asked) {
     if (store.region(regionId).filter(now -> asked.equals(now.leader())).isPresent()) {

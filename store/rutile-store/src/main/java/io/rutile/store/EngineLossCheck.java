@@ -38,7 +38,7 @@ final class EngineLossCheck {
     RaftApplyState applied = LocalRecords.applyState(engine, regionId);
     if (applied != null) {
       long expected = applied.getTruncatedState().getIndex() + 1;
-      // A log that ends before the engine's state is the one at fault, which its peer reports.
+      // If the log ends before the engine's state, the log is at fault, and its peer reports that.
       if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
         throw lost(start + ", but the engine expects entry " + expected);
       }

@@ -67,7 +67,7 @@ final class MultiRaftStore implements Store {
   private final StoreContext store;
   private final StoreAgents agents;
 
-  /** One for the mailbox of each loop. */
+  /** One per store loop's mailbox. */
   private final List<AppendAdmission> admissions;
 
   private final long clusterId;
@@ -352,7 +352,8 @@ final class MultiRaftStore implements Store {
   }
 
   /**
-   * Other stores keep sending to a loop that is stuck, so its queue needs a bound. Raft resends.
+   * Drops the messages if the loop's mailbox is full, because other stores keep sending to a stuck
+   * loop. Raft retransmits them.
    */
   private void deliver(Mailbox<StoreCommand> loop, List<RaftMessage> messages) {
     long limit =

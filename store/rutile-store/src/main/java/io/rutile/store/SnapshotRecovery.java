@@ -71,7 +71,10 @@ final class SnapshotRecovery {
     }
   }
 
-  /** False also for a log that has lost synced entries or its vote, which fails to open later. */
+  /**
+   * Whether the applied index is beyond the log. False if the log has lost synced entries or its
+   * vote; such a log fails to open later.
+   */
   private boolean isAheadOfLog(long regionId, RaftApplyState applied) {
     long last = Math.max(log.lastIndex(regionId), applied.getTruncatedState().getIndex());
     return last < applied.getAppliedIndex()
@@ -79,7 +82,7 @@ final class SnapshotRecovery {
         && log.state(regionId) != null;
   }
 
-  /** The data stands in for the entries that never reached the log, as a snapshot would. */
+  /** Treats the applied data as a snapshot that replaces the entries that never reached the log. */
   private RaftTruncatedState truncateAtApplied(long regionId, RaftApplyState applied) {
     RaftApplyState state =
         SnapshotInstaller.applyState(applied.getAppliedIndex(), applied.getCommitTerm());

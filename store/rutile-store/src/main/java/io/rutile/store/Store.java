@@ -144,7 +144,9 @@ public interface Store extends RaftKv, AutoCloseable {
   /** The initialized regions whose local peer has no known leader. */
   List<Long> leaderlessRegions();
 
-  /** The highest region, peer or store ID in the regions that were here since the start. */
+  /**
+   * The highest region, peer or store ID in any region that this store has held since it started.
+   */
   long highestId();
 
   /** The corruption that this store has found and not yet repaired. */

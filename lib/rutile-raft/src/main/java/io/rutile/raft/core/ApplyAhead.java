@@ -1,15 +1,16 @@
 package io.rutile.raft.core;
 
 /**
- * How far a leader applies beyond its own durable log. An entry that a majority of the other
+ * Limits how far a leader applies beyond its own durable log. An entry that a majority of the other
  * members has synced is committed, so clients need not wait for the leader's disk.
  *
  * <p>Only a leader may do this. Its term, its vote and its log up to the election are durable, and
  * it only appends, so after a crash its log is a prefix of what it applied. A follower's durable
  * log may still hold a conflicting tail and an older term.
  *
- * <p>A barrier is an entry that is applied only once it is durable here, as are those behind it.
- * Several pending barriers act as one, from the first until the last is durable.
+ * <p>A barrier is an entry that is applied only once it is durable locally, so it also holds back
+ * all later entries. Several pending barriers act as one, which lasts from the first barrier until
+ * the last one is durable.
  */
 final class ApplyAhead {
   private long limit;

@@ -29,7 +29,10 @@ public final class Elections {
   /** The context of a campaign for a leader transfer. TiKV uses the same bytes. */
   static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
-  /** The gap between two voters' campaigns after they lose the leader. An election takes less. */
+  /**
+   * The gap between two voters' campaigns after they lose the leader. It is longer than an election
+   * takes.
+   */
   private static final int STAGGER_TICKS = 2;
 
   /** How long a peer delays its own campaign after granting a pre-vote. */
@@ -124,10 +127,10 @@ public final class Elections {
   }
 
   /**
-   * Keeps a vote request until the embargo ends, so that the candidate need not wait a whole
-   * timeout to retry. A pre-vote may come early on purpose (see {@link #onLeaderUnreachable}), or
-   * because the peers' ticks are not aligned. A vote comes early when another peer has already
-   * announced its term.
+   * Defers a vote request until the embargo ends, so that the candidate need not wait a whole
+   * timeout to retry. A pre-vote request may arrive early on purpose (see {@link
+   * #onLeaderUnreachable}), or because the peers' ticks are not aligned. A vote request arrives
+   * early when another peer has already announced the candidate's term.
    */
   void deferRequest(Message request) {
     peer.deferredRequest = request;
@@ -185,9 +188,9 @@ public final class Elections {
   }
 
   /**
-   * Campaigns for a leader transfer, without a pre-vote. A request is ignored if the log has grown
-   * since: the leader has aborted that transfer, and may rely on its lease again. A TiKV leader
-   * sends no index, but appends nothing until its successor leads.
+   * Campaigns for a leader transfer, without a pre-vote. The request is ignored if the log has
+   * grown since it was sent, because the leader has then aborted that transfer and may rely on its
+   * lease again. A TiKV leader sends no index, but appends nothing until its successor takes over.
    */
   void onTimeoutNow(Message order) {
     boolean isCurrent = order.getIndex() == 0 || order.getIndex() == peer.log.lastIndex();
@@ -245,15 +248,16 @@ public final class Elections {
   }
 
   /**
-   * Brings the election forward when the connection to the leader breaks, as it does at once if its
-   * process dies. Voters campaign as soon as the embargo ends, staggered by ID to avoid a split
-   * vote. Pre-votes are requested slightly earlier: each recipient defers its answer until its own
-   * embargo ends, and a pre-candidate waits for its own too.
+   * Brings the election forward when the connection to the leader breaks, which happens at once if
+   * the leader's process dies. Voters campaign as soon as the embargo ends, staggered by ID to
+   * avoid a split vote. Pre-votes are requested slightly earlier: each recipient defers its
+   * response until its own embargo ends, and the pre-candidate also waits for its own embargo.
    *
-   * <p>A live leader is heard from before then, and the only effect is a short timeout until the
-   * next election. The timeout stays short because the leader's last message may arrive after the
-   * break, so one more message proves nothing. A broken connection is reported repeatedly; only the
-   * first report counts, or it would undo {@link #yieldTo}.
+   * <p>If the leader is alive, one of its messages arrives before then, and the only effect is a
+   * short election timeout until the next election. The timeout stays short because a dead leader's
+   * last message may arrive after the connection broke, so one more message proves nothing. A
+   * broken connection is reported repeatedly. Only the first report counts, since later ones would
+   * undo {@link #yieldTo}.
    */
   void onLeaderUnreachable(long leaderId) {
     if (peer.unreachableLeader == leaderId) {
@@ -311,7 +315,8 @@ public final class Elections {
   }
 
   /**
-   * Whether the request belongs to a leader transfer. That is void if the candidate lacks entries.
+   * Whether the request belongs to a leader transfer. A candidate that lacks entries does not
+   * qualify.
    */
   boolean isForced(Message request) {
     return request.getContext().equals(TRANSFER)
@@ -339,8 +344,8 @@ public final class Elections {
 
   /**
    * Delays this peer's campaign after it grants a pre-vote. Two candidates in one term would split
-   * the vote, and wait a random timeout to retry. If two pre-candidates ask each other at once, the
-   * lower ID continues.
+   * the vote, and wait a random timeout to retry. If two pre-candidates request each other's
+   * pre-vote at the same time, the one with the lower ID continues.
    */
   private void yieldTo(long other) {
     switch (peer.role) {
@@ -360,8 +365,8 @@ public final class Elections {
   }
 
   /**
-   * Whether the candidate's log and priority qualify it. A lower priority does if its log is
-   * longer, or in a leader transfer.
+   * Whether the candidate's log and priority qualify it for a vote. A candidate with a lower
+   * priority qualifies only if its log is longer, or in a leader transfer.
    */
   private boolean isEligible(Message request) {
     long theirs =

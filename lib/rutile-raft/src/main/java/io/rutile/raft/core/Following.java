@@ -208,8 +208,9 @@ final class Following {
   }
 
   /**
-   * A leader confirms reads only after it has committed in its term, so the read index is
-   * committed. If this log has an entry of that term there, it is the same entry.
+   * Handles a read index from the leader. A leader confirms reads only after it has committed in
+   * its term, so the read index is committed. If the local entry at that index has the leader's
+   * term, it is the same entry and can be committed too.
    */
   void onReadIndexResponse(Message response) {
     if (response.getEntriesCount() != 1) {

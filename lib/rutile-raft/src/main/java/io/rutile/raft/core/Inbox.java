@@ -63,7 +63,10 @@ final class Inbox {
     }
   }
 
-  /** Becomes a follower of a later term. Only a message from its leader identifies that leader. */
+  /**
+   * Becomes a follower if the message has a later term. The new leader is known only if it sent the
+   * message.
+   */
   private void enterTermOf(Message message) {
     boolean preVoteGranted =
         message.getMsgType() == MessageType.MsgRequestPreVoteResponse && !message.getReject();
@@ -114,8 +117,8 @@ final class Inbox {
   }
 
   /**
-   * Whether granting the request could help elect a successor to the last leader heard from. The
-   * request's term may already be ours, if another message announced it since.
+   * Whether granting the request could help elect a successor to the last known leader. The
+   * request's term may equal ours, if another message has announced that term in the meantime.
    */
   private boolean couldElectSuccessor(Message request, boolean pre) {
     return request.getTerm() > peer.term() || (!pre && peer.vote() == 0 && peer.leaderId() == 0);

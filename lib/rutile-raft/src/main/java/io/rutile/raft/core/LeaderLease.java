@@ -12,12 +12,12 @@ import java.util.List;
  * message was sent, on a clock that keeps running while the process is paused. It is shorter than
  * the election timeout, to allow for clock drift.
  *
- * <p>A heartbeat round that a quorum has answered extends it, and so does the commit of this
- * leader's own proposal. A sole voter needs neither.
+ * <p>The lease is extended when a quorum answers a heartbeat round, or when one of this leader's
+ * own proposals commits. A sole voter needs no renewals.
  *
- * <p>If voters may end their embargo early, the lease {@linkplain #restOn rests on} bounds that
- * expire before they do. It then outlasts its length for as long as all bounds report that the
- * embargoes hold.
+ * <p>If voters may end their embargo early, the lease is {@linkplain #restOn limited by} bounds
+ * that expire before any voter can do so. Such a lease also stays valid beyond its nominal length,
+ * for as long as all bounds report that the embargoes hold.
  *
  * <p>Threads: any thread may call {@link #validAt}; the rest is for the node's owner.
  */
@@ -67,7 +67,8 @@ public final class LeaderLease {
   }
 
   /**
-   * Reads the bounds twice, so that an expiry is never paired with bounds from before or after it.
+   * Whether the lease is valid. Reads the bounds twice, so that the expiry is never checked against
+   * older or newer bounds.
    */
   public boolean validAt(long nowNanos) {
     LeaseBound[] limits = bounds;
@@ -83,10 +84,10 @@ public final class LeaderLease {
   }
 
   /**
-   * Ends the lease, and sets the terms on which it is renewed.
+   * Ends the lease, and sets the conditions for renewing it.
    *
    * @param limits the lease is never valid past any of them
-   * @param ignored peers whose answers do not extend the lease
+   * @param ignored peers whose responses do not extend the lease
    * @param fromNanos messages sent before this time do not extend it
    */
   public void restOn(List<LeaseBound> limits, List<Long> ignored, long fromNanos) {

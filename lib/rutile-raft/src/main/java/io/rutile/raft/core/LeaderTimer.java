@@ -47,7 +47,7 @@ final class LeaderTimer {
       }
     }
     elections.becomeFollower(peer.term(), 0);
-    if (successor != null) { // names no index: this term will not be led again
+    if (successor != null) { // No index is needed, because this peer will not lead this term again.
       peer.outbox.send(peer.message(MessageType.MsgTimeoutNow, successor.id()).build());
     }
   }

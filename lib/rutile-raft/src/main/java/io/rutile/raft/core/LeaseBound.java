@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * A deadline that many {@link LeaderLease}s share: none of them is valid past it. One write extends
  * or ends them all.
  *
- * <p>It represents one other store, and also tells whether the followers there still withhold their
- * votes. While they do, a lease needs no messages of its own.
+ * <p>Each bound represents one other store, and also reports whether the followers on that store
+ * still withhold their votes. While they do, a lease stays valid without per-group heartbeats.
  *
  * <p>Threads: one thread writes, any thread reads.
  */

@@ -16,7 +16,7 @@ import io.rutile.raft.tracker.Progress.Owed;
  * Conf changes, which are proposed one at a time and take effect when applied (thesis, chapter 4).
  *
  * <p>The log may hold at most one unapplied change. A new leader does not scan its log, so it
- * assumes that there is one until everything that it inherited is applied.
+ * assumes that a change is pending until it has applied all entries of earlier terms.
  */
 final class Membership {
   private final PeerState peer;

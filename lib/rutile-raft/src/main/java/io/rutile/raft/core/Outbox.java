@@ -20,7 +20,10 @@ final class Outbox {
     now.add(message);
   }
 
-  /** Queues a message behind the write. A later acknowledgment replaces the one that it implies. */
+  /**
+   * Queues a message until the write is durable. An acknowledgment replaces the previous one if it
+   * supersedes it.
+   */
   void sendAfterWrite(Message message) {
     if (afterWrite.isEmpty()) {
       afterWrite = new ArrayList<>();

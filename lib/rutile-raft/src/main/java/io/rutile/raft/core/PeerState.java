@@ -157,13 +157,16 @@ final class PeerState {
       return voters;
     }
     JointQuorum left = voters.without(lost);
-    // A learner that has outlived all voters decides alone.
+    // If all voters are lost, this learner forms a quorum by itself.
     return left.incoming().isEmpty() && left.outgoing().isEmpty()
         ? JointQuorum.simple(Majority.of(id))
         : left;
   }
 
-  /** A learner may lead only in a recovery, where it can have the best log that is left. */
+  /**
+   * A learner may lead only during unsafe recovery, where it may have the most complete surviving
+   * log.
+   */
   boolean mayLead() {
     return lost.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);
   }

@@ -178,8 +178,9 @@ public final class RaftNode {
 
   /**
    * Steps down at once if no quorum has responded for an election timeout, and tells a voter to
-   * campaign. If this leader can still send, its heartbeats have kept the others from electing, and
-   * they would wait another timeout. The driver must end its lease before it sends that message.
+   * campaign. If this leader can send but not receive, its heartbeats have kept the followers from
+   * campaigning, and they would otherwise wait another timeout. The driver must end its lease
+   * before it sends the {@code MsgTimeoutNow}.
    */
   public void resignIfUnheard() {
     if (peer.role instanceof Leader leader) {

@@ -23,7 +23,10 @@ final class ReadyAssembler {
   private long vote;
   private long commit;
 
-  /** The Ready that carries {@link #vote}, until it is durable; then 0. Older votes are void. */
+  /**
+   * The number of the Ready that carries {@link #vote}, or 0 once it is durable. Older votes no
+   * longer matter.
+   */
   private long voteNumber;
 
   ReadyAssembler(PeerState peer, Elections elections, Replication replication, Reads reads) {

@@ -52,7 +52,10 @@ public final class Replication {
     }
   }
 
-  /** Restarts the heartbeat interval, for a driver whose appends have done a heartbeat's work. */
+  /**
+   * Restarts the heartbeat interval. For a driver whose recent appends make a heartbeat
+   * unnecessary.
+   */
   public void postponeHeartbeat() {
     if (peer.role instanceof Leader leader) {
       leader.ticksSinceHeartbeat = 0;
@@ -91,7 +94,10 @@ public final class Replication {
     return lowest;
   }
 
-  /** Whether this peer leads, and has neither entries nor a snapshot left to send to that one. */
+  /**
+   * Whether this peer is the leader, and has neither entries nor a snapshot left to send to {@code
+   * peerId}.
+   */
   public boolean isCaughtUp(long peerId) {
     Progress progress = peer.progressOf(peerId);
     return progress != null && progress.isCaughtUp(peer.log.lastIndex());
@@ -141,7 +147,7 @@ public final class Replication {
       leader.progress.add(newProgress(id, peer.log.applied(), last + 1));
     }
     peer.role = leader;
-    // The log may hold a conf change; finding out is not worth reading it.
+    // Assume that the log holds a conf change, since scanning it is too expensive.
     leader.pendingConfIndex = last;
     Progress self = self(leader);
     if (self != null) {

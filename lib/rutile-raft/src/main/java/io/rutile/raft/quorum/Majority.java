@@ -77,8 +77,8 @@ public final class Majority {
 
   /**
    * The highest index that a quorum and two groups have reached. If all members are in one group, a
-   * quorum is enough. If a second group could be among the members of unknown group, all must have
-   * it.
+   * quorum is enough. If fewer than two groups are known and some member's group is unknown, the
+   * index must have reached all members.
    */
   public long committed(IndexLookup acked, CommitGroups groups) {
     long byQuorum = committed(acked);

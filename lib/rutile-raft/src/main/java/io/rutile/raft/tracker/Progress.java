@@ -87,7 +87,7 @@ public final class Progress {
     return Math.max(memberSince, requestedSnapshot);
   }
 
-  /** The index that the peer asked a snapshot for, 0 for none. */
+  /** The minimum index of the snapshot that the peer requested, or 0. */
   public long requestedSnapshot() {
     return requestedSnapshot;
   }

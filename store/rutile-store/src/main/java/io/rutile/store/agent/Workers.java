@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * queues, at a few tasks per peer and snapshot.
  */
 public final class Workers {
-  /** One thread, so that a snapshot and the deletion of a remnant under it never overlap. */
+  /**
+   * One thread, so that a snapshot installation never runs concurrently with the deletion of a
+   * remnant in its range.
+   */
   private static final int INSTALLERS = 1;
 
   private static final int SCANNERS = 1;

@@ -250,8 +250,8 @@ final class AdminExecutor {
   }
 
   /**
-   * Gives up a split region that gets no peer here. Its peer was removed or replaced, or PD reused
-   * its ID, in which case no snapshot will bring the rows back.
+   * Abandons a split region that gets no peer on this store. Either its peer was removed or
+   * replaced, or PD reused its ID, in which case no snapshot will restore the rows.
    */
   private void abandon(Region splitRegion) {
     LOG.atWarn()

@@ -89,7 +89,10 @@ final class ApplyContext {
     syncNext = true;
   }
 
-  /** A split or merge passes keys to another worker, so the next write is ordered with theirs. */
+  /**
+   * A split or merge moves keys to another worker, so the next write must be ordered with the other
+   * workers' writes.
+   */
   void onRegionChanged() {
     regionChanged = true;
   }

@@ -20,13 +20,14 @@ public interface ApplyListener {
   void catchUp(long sourceId, long targetId, long commit, List<Entry> entries);
 
   /**
-   * A committed entry refers to an SST that this store has lost, or is not understood. Apply is
-   * paused until a snapshot replaces the region's data.
+   * A committed entry refers to an SST that this store has lost, or the entry is not supported by
+   * this release. Apply is paused until a snapshot replaces the region's data.
    */
   void dataMissing(long regionId);
 
   /**
-   * A read of the region has failed. Returns false unless that is corruption, which is repaired.
+   * Reports a failed read of the region. Returns true if the cause is corruption, which will be
+   * repaired.
    */
   default boolean readFailed(long regionId, RuntimeException failure) {
     return false;

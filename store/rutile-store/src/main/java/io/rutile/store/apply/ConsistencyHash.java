@@ -38,7 +38,10 @@ public final class ConsistencyHash {
   private final long safePoint;
   private final CRC32 checksum = new CRC32();
 
-  /** Kept apart, because a leader of release 0.3.0 or earlier sends a hash without them. */
+  /**
+   * A separate checksum, because a leader of release 0.3.0 or earlier leaves these versions out of
+   * its hash.
+   */
   private final CRC32 oldRawVersions = new CRC32();
 
   private final RecordReader records;

@@ -11,7 +11,7 @@ import io.rutile.region.RegionErrors;
 public final class MergePlan {
   private MergePlan() {}
 
-  /** Whether one begins where the other ends. */
+  /** Whether one region begins where the other ends. */
   public static boolean areAdjacent(Region a, Region b) {
     return isBefore(a, b) || isBefore(b, a);
   }

@@ -55,8 +55,9 @@ final class SlowScore {
   }
 
   /**
-   * Whether slow writes filled half of the last three seconds, which shows long before the score
-   * does. It takes at least two: one long fsync is normal on a busy disk.
+   * Whether slow writes took up half of the last three seconds, which detects a slow disk long
+   * before the score does. Requires at least two slow writes, since one long fsync is normal on a
+   * busy disk.
    */
   boolean hasRecurringSlowWrites(long nowNanos) {
     forgetOldWrites(nowNanos);

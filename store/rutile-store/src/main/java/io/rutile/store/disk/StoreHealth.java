@@ -5,7 +5,7 @@ public final class StoreHealth {
   /** PD and clients avoid a store from this slow score on. */
   private static final int SLOW = 80;
 
-  /** From best to worst. Any but the first declines leader transfers. */
+  /** Ordered from best to worst. A store that is not FIT declines leader transfers. */
   public enum Condition {
     FIT,
     /** Catching up and warming up, after a restart or one of the conditions below. */
@@ -58,8 +58,8 @@ public final class StoreHealth {
   }
 
   /**
-   * From 1 (healthy) to 100. A stall shows at once, but only lasting trouble reaches 100, at which
-   * PD keeps leaders away from the store for half an hour.
+   * From 1 (healthy) to 100. A stall raises the score at once, but only sustained slowness raises
+   * it to 100, at which PD keeps leaders away from the store for half an hour.
    */
   public int slowScore() {
     return Math.max(condition.isDiskStalled() ? SLOW : 1, disk.slowScore());

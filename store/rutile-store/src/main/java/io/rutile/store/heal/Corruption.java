@@ -25,7 +25,10 @@ sealed interface Corruption {
   /** The metric label. */
   String type();
 
-  /** If not, the corruption is only reported to the operator, and the replicas stay. */
+  /**
+   * Whether the store can repair it. Otherwise it is only reported to the operator, and the
+   * replicas stay.
+   */
   default boolean isRepairable() {
     return true;
   }
@@ -85,9 +88,10 @@ sealed interface Corruption {
   }
 
   /**
-   * An SST file of the store's own records. All replicas leave, and the store is rebuilt.
+   * An SST file that holds the store's metadata. All replicas are moved away, and the store is
+   * rebuilt.
    *
-   * @param obstacle why the rebuild would be refused; null if it would not
+   * @param obstacle why the rebuild would be refused, or null if it is possible
    */
   record OfMetadata(CorruptFile file, @Nullable String obstacle) implements Corruption {
     @Override

@@ -199,7 +199,10 @@ public final class Healer implements Agent {
     return true;
   }
 
-  /** Every store that saw a difference schedules the second check, since any may lead by then. */
+  /**
+   * Every store that saw a mismatch schedules the recheck, since any of them may be the leader by
+   * then.
+   */
   private void takeVerdicts(long now) {
     for (Long id = quarantine.takeDisputed(); id != null; id = quarantine.takeDisputed()) {
       rechecks.add(new Recheck(id, now));
@@ -253,7 +256,7 @@ public final class Healer implements Agent {
     probe(view.image());
   }
 
-  /** Reads one quarantined replica to which a corrupt leader has offered its region. */
+  /** Probes one quarantined replica that a corrupt leader has chosen as its transfer target. */
   private void probeSuccessor() {
     Long regionId = quarantine.takeProbeRequest();
     ReadView view = regionId == null ? null : viewOf(regionId);
@@ -278,7 +281,7 @@ public final class Healer implements Agent {
     }
   }
 
-  /** One at a time, since a failing disk may take long to answer. */
+  /** Rereads at most one corrupt item per call, since a failing disk may be slow to respond. */
   private void rereadOne(long now) {
     for (Corruption corruption : known) {
       Reread reread = Objects.requireNonNull(rereads.get(corruption));
@@ -349,7 +352,8 @@ public final class Healer implements Agent {
         }
       }
       case Corruption.OfMetadata _ -> {
-        // The stored states may be unreadable; the rebuild asks PD before it sets anything aside.
+        // The stored region states may be unreadable. The rebuild checks with PD before it sets any
+        // data aside.
         if (corruption.isRepairable() && holdsNoRows()) {
           quarantine.needReopen();
         }
@@ -357,14 +361,17 @@ public final class Healer implements Agent {
     }
   }
 
-  /** Rows pass from peers to remnants and back, so the directory is read before and after. */
+  /**
+   * Rows move between peers and remnants in both directions, so the directory is checked both
+   * before and after the remnants.
+   */
   private boolean holdsNoRows() {
     return parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
         && remnants().isEmpty()
         && parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY);
   }
 
-  /** None if their records are corrupt, since no recovery could use them. */
+  /** The store's remnants. Empty if their records are corrupt, since no recovery could use them. */
   private List<Remnant> remnants() {
     try {
       return Remnants.overlapping(engine, Bytes.EMPTY, Bytes.EMPTY);
@@ -377,8 +384,9 @@ public final class Healer implements Agent {
   }
 
   /**
-   * The directory has gaps while a split or a snapshot changes the owner of a range, so the stored
-   * states decide. A snapshot holds its claim until its state is stored, hence the order.
+   * Whether no replica or remnant uses the range. The directory has gaps while a split or a
+   * snapshot changes the owner of a range, so the stored region states are checked too. They are
+   * checked last, because a snapshot holds its claim in the directory until its state is stored.
    */
   private boolean isUnused(KeyRange range) {
     return parts.directory().isFree(range.start(), range.end())
@@ -395,7 +403,7 @@ public final class Healer implements Agent {
 
   private void drop(Corruption.OfFile corruption) {
     CorruptFile file = corruption.file();
-    engine.sync(); // no crash may bring a replica back without its data
+    engine.sync(); // so that a crash cannot restore a replica whose data was dropped
     FileIntegrity.Drop outcome = engine.integrity().drop(file);
     if (outcome == FileIntegrity.Drop.LATER) {
       return;

@@ -134,7 +134,10 @@ public final class Quarantine {
         && (failedReads.getOrDefault(image.id(), -1L) == image.version() || isCondemned(image));
   }
 
-  /** Whether the healer has just read all of a quarantined replica. The first call asks it to. */
+  /**
+   * Whether the healer has recently read all of a quarantined replica without error. Requests a
+   * probe if there is no recent result.
+   */
   public boolean isProvenReadable(RegionImage image) {
     if (isCondemned(image)) {
       return false;
@@ -188,9 +191,9 @@ public final class Quarantine {
   }
 
   /**
-   * The regions whose replicas here have to be replaced, in order. A replica that missed its merge
-   * is unknown to PD and waits for its target, whose snapshot the quarantine refuses, so the target
-   * counts too.
+   * The regions whose local replicas have to be replaced, in ID order. Merge targets are included:
+   * a replica that missed its merge is unknown to PD and waits for its target's snapshot, which the
+   * quarantine refuses.
    */
   public List<Long> regionIds() {
     TreeSet<Long> ids = new TreeSet<>();

@@ -48,7 +48,10 @@ final class QuarantineFile {
   private NavigableSet<String> stored = new TreeSet<>();
   private boolean failing;
 
-  /** The lines of each verdict. They outlast their peers, whose rows may stay as remnants. */
+  /**
+   * The file's lines for each verdict. They are kept after the peer is removed, since its rows may
+   * stay as a remnant.
+   */
   private final Map<Corruption, Set<String>> verdicts = new HashMap<>();
 
   QuarantineFile(Path directory) {

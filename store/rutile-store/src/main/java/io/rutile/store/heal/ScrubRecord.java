@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The stored progress of the scrub, so that restarts neither starve nor repeat one that takes days.
- * Losing it only costs another scrub.
+ * The stored progress of the scrub. A scrub can take days, so it must resume after a restart
+ * instead of starting over. Losing this record only costs another scrub.
  *
  * @param startedMillis when the running or last scrub started; 0 if none has
  * @param position the name of the last verified file, or the start key of the next region

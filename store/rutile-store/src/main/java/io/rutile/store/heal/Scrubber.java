@@ -264,7 +264,10 @@ public final class Scrubber implements Agent {
     save(record.at(Phase.FILES, file.name().getBytes(UTF_8)));
   }
 
-  /** No key follows the last region, hence the flag; a restart merely checks that region again. */
+  /**
+   * The last region has no next key to save, so a flag marks it as done. After a restart it is
+   * merely checked again.
+   */
   private void compareNextRegion() {
     RegionImage next =
         parts.directory().overlapping(record.position(), Bytes.EMPTY).stream()

@@ -5,8 +5,8 @@ import io.rutile.proto.livenesspb.SupportRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This store's support for one neighbor. It is withdrawn only when the promise has run out or the
- * neighbor has released it, and a withdrawn epoch never comes back.
+ * This store's support for one neighbor. It is withdrawn only when the promise has expired or the
+ * neighbor has released it, and a withdrawn epoch is never granted again.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -74,8 +74,9 @@ final class GrantedSupport {
   }
 
   /**
-   * Whether the neighbor may have lost leaders to a withdrawal in the last {@code nanos}. It has
-   * not if the same process is back and never released the epoch, as after a pause.
+   * Whether the neighbor may have lost leaders because support was withdrawn in the last {@code
+   * nanos}. False if the same process has regained support and never released the old epoch, as
+   * after a pause.
    */
   boolean wasLostWithin(long nanos) {
     if (withdrawn == null || time.hasPassed(withdrawnAt, nanos)) {

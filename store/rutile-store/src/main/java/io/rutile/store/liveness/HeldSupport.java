@@ -5,7 +5,7 @@ import io.rutile.raft.core.LeaseBound;
 
 /**
  * One neighbor's support for this store. A promise counts from the time the request was sent, and
- * for a tenth less than its length, because the neighbor's clock may run faster.
+ * is shortened by 10%, because the neighbor's clock may run faster.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -21,7 +21,7 @@ final class HeldSupport {
 
   private long doubts;
 
-  /** When this store learned of the neighbor's last doubt, or of its epoch. */
+  /** When this store last saw the neighbor's doubt count or epoch change. */
   private long undoubtedNanos;
 
   HeldSupport(long incarnation, long nowNanos) {

@@ -16,7 +16,10 @@ public final class LivenessView {
   public enum State {
     /** Newly discovered, and has not had time to answer. */
     PENDING,
-    /** It does not take part: TiKV, an earlier release, or a store with liveness turned off. */
+    /**
+     * The neighbor does not use store liveness: it is TiKV, an earlier release, or has liveness
+     * turned off.
+     */
     LEGACY,
     /** It supports this store. */
     SUPPORTING,
@@ -25,11 +28,12 @@ public final class LivenessView {
   }
 
   /**
-   * @param late silent for longer than the timeout and its own patience, whatever the state
-   * @param heldEpoch of the neighbor's current or last support for this store, 0 for none
-   * @param grantedEpoch of this store's support for the neighbor, 0 while there is none
-   * @param suspects stores whose leaders the neighbor has given up on
-   * @param downSinceNanos the last round trip of a neighbor that is down
+   * @param late whether the neighbor has been silent for longer than both the timeout and its
+   *     patience, in any state
+   * @param heldEpoch the epoch of the neighbor's current or last support for this store, 0 for none
+   * @param grantedEpoch the epoch of this store's support for the neighbor, 0 while there is none
+   * @param suspects stores whose leaders the neighbor considers failed
+   * @param downSinceNanos the time of the last round trip, if the neighbor is down
    */
   record Standing(
       State state,
@@ -105,7 +109,7 @@ public final class LivenessView {
     return of(storeId).unfit();
   }
 
-  /** Whether {@code storeId} reports that it has given up on the leaders of {@code suspectId}. */
+  /** Whether {@code storeId} reports that it considers the leaders on {@code suspectId} failed. */
   public boolean suspects(long storeId, long suspectId) {
     return of(storeId).suspects().contains(suspectId);
   }

@@ -11,8 +11,8 @@ import java.util.List;
  * Another store that shares regions with this one, and the support in both directions.
  *
  * <p>Support is renewed only by a round trip over the connections of both stores, so a link that
- * works in one direction fails like a dead one. The store that receives nothing releases its
- * support, which notifies the store that still receives its heartbeats.
+ * works in only one direction is treated as dead. The store that receives nothing releases its
+ * support, and its heartbeats, which still get through, tell the other store.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -127,14 +127,14 @@ final class Neighbor {
     return !unfit && !time.hasPassed(heardAt, timeoutNanos);
   }
 
-  /** Whether this store has given up on the neighbor's leaders. */
+  /** Whether this store considers the neighbor's leaders failed. */
   boolean isSuspected() {
     return state() == State.DOWN
         || granted.wasLostWithin(SUSPECTED_TIMEOUTS * timeoutNanos)
         || (unfit && granted.epoch() == 0);
   }
 
-  /** Whether no promise binds either store. */
+  /** Whether neither store supports the other. */
   boolean isDetached() {
     return !held.isHeld() && granted.epoch() == 0;
   }

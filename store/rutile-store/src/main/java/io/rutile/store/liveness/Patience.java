@@ -30,9 +30,9 @@ final class Patience {
   }
 
   /**
-   * A silence counts once it has ended, unless it was an outage that no patience would outlast.
+   * Records a silence once it has ended, unless it was an outage longer than the maximum patience.
    *
-   * @param silenceNanos how long this store has gone without answers from a majority
+   * @param silenceNanos how long this store has gone without responses from a majority
    */
   void tick(long silenceNanos) {
     if (time.hasPassed(windowStart, WINDOW_NANOS)) {

@@ -32,7 +32,10 @@ import org.slf4j.LoggerFactory;
 public final class StoreLiveness implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(StoreLiveness.class);
 
-  /** Three in a row may be lost before leases lapse, and four before support is withdrawn. */
+  /**
+   * Three consecutive heartbeats may be lost before leases lapse, and four before support is
+   * withdrawn.
+   */
   private static final int HEARTBEATS_PER_TIMEOUT = 5;
 
   private static final Duration FORGET_INTERVAL = Duration.ofMinutes(1);
@@ -139,8 +142,8 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
-   * A follower may soon vote against its leader on that store. No later heartbeat prolongs the
-   * leases that its acknowledgments gave.
+   * Reports that a local follower may soon vote against its leader on that store. Later heartbeats
+   * no longer prolong the leases that rely on the follower's past acknowledgments.
    */
   public void doubt(long storeId) {
     doubts.merge(storeId, 1L, Long::sum);
@@ -225,7 +228,7 @@ public final class StoreLiveness implements Agent {
         storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), patience, epochs));
   }
 
-  /** The median silence of all stores, of which this one's is zero. */
+  /** The median silence of all stores, counting this store's as zero. */
   private long majoritySilenceNanos() {
     long[] silences =
         neighbors.values().stream()

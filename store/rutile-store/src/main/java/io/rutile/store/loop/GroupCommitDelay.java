@@ -11,7 +11,10 @@ import java.util.concurrent.TimeUnit;
 final class GroupCommitDelay {
   static final GroupCommitDelay NONE = new GroupCommitDelay(List.of(), Long.MAX_VALUE);
 
-  /** A slow loop delays the others by this many times the duration of a write. */
+  /**
+   * The maximum delay that a slow loop causes the others, as a multiple of the last write's
+   * duration.
+   */
   private static final int WRITES_MAX = 2;
 
   private static final long NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(25);

@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the store is fit to lead: it watches both disks and the contact with PD, and
- * while something is wrong has the store loops {@linkplain UnfitStoreDrain drain} their leaders.
- * Whether a move helps is decided for each region, by the peers that would take over.
+ * Decides whether the store is fit to lead. It monitors both disks and the connection to PD, and
+ * while any of them is unhealthy it makes the store loops {@linkplain UnfitStoreDrain drain} their
+ * leaders. For each region, the peers that would take over decide whether a transfer helps.
  *
- * <p>Time in which this process did not run counts against neither the disk nor PD.
+ * <p>Time during which this process was paused counts against neither the disk nor PD.
  *
  * <p>Owned by: its own thread, which never waits for a disk or a store loop.
  */
@@ -30,10 +30,10 @@ final class HealthWatch implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(HealthWatch.class);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** A check that is this late follows a pause of the process. */
+  /** If a check is this late, the process was paused. */
   private static final long PAUSE_NANOS = 3 * CHECK_NANOS;
 
-  /** A loop that has not answered for this long during a stall is waiting for the disk itself. */
+  /** A loop that has not answered for this long during a stall is itself blocked on the disk. */
   private static final long LOOP_BLOCKED_NANOS = CHECK_NANOS;
 
   /** Stall timeouts after which a disk counts as hung. */
@@ -63,14 +63,14 @@ final class HealthWatch implements Agent {
   private long pdProbedNanos;
   private volatile long pdAnsweredNanos;
 
-  // The sweep that the loops are working on.
+  // The number of loops that have not finished the current sweep.
   private int unanswered;
   private long sweptNanos;
   private boolean wasBlocked;
   private Backlog backlog = Backlog.NONE;
 
   /**
-   * @param blocked told when a store loop becomes blocked or unblocked; a blocked one cannot
+   * @param blocked called when a store loop becomes blocked or unblocked; a blocked loop cannot
    *     transfer its leaders
    */
   HealthWatch(StoreContext store, List<Mailbox<StoreCommand>> loops, Consumer<Boolean> blocked) {
@@ -130,8 +130,9 @@ final class HealthWatch implements Agent {
   }
 
   /**
-   * Hibernated followers run no election timer, so they rely on this to notice a hung loop. One
-   * that is only behind does not count: moving all leaders would add to its work.
+   * Whether a store loop is blocked. Hibernated followers run no election timer, so they rely on
+   * this check to detect a hung loop. A loop that is merely behind does not count, since moving all
+   * leaders would add to its work.
    */
   private boolean isLoopBlocked(Condition condition, long now) {
     long stuck = 0;

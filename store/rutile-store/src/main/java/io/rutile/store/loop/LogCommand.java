@@ -2,7 +2,7 @@ package io.rutile.store.loop;
 
 /** A command for the log writer. Handled in order, and never lost. */
 public sealed interface LogCommand {
-  /** Appends that a store loop needs made durable, and when it handed them over. */
+  /** Appends that a store loop needs persisted, and the time at which it submitted them. */
   record Append(StoreLoop loop, EncodedAppends encoded, long nanos) implements LogCommand {}
 
   /** Drops a region's entries below an index. Their changes are durable in the engine. */

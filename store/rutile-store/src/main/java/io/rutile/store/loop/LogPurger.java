@@ -25,7 +25,10 @@ final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
   private static final int TICKS = 2;
 
-  /** A compaction takes a few ticks to free anything, so it is not forced more often. */
+  /**
+   * A forced compaction takes a few ticks to free any space, so it is repeated no more often than
+   * this.
+   */
   private static final int FORCE_TICKS = 10;
 
   private final StoreContext store;

@@ -17,7 +17,10 @@ import java.util.List;
  * writer, or a store loop that writes its own appends.
  */
 final class LogWriteBatch {
-  /** A loop's batch ends once its entries hold this much heap, and so does a write of several. */
+  /**
+   * The heap size at which a batch is closed, both for one loop's appends and for a write that
+   * combines several.
+   */
   static final long BATCH_HEAP_BYTES = 8L << 20;
 
   private final RaftLog log;

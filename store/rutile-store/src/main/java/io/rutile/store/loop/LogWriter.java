@@ -82,7 +82,7 @@ public final class LogWriter implements Agent {
     for (LogCommand.Append append : written) {
       append.loop().mailbox().passOn(new StoreCommand.Persisted(append.encoded().appends()));
     }
-    // A single loop already hands over all regions at once.
+    // A single loop already submits the appends of all regions together.
     if (severalLoops && mailbox.size() > 0 && mailbox.bytes() < SMALL_BATCH_BYTES) {
       delay =
           GroupCommitDelay.after(

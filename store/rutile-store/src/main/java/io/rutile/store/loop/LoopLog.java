@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a store loop's appends during an iteration, and has them written together. Owned by: the
+ * Collects a store loop's appends during an iteration, and writes them as a batch. Owned by: the
  * store loop.
  *
  * <p>The log writer does the write or, if none is configured, the loop itself. But a loop must not
@@ -50,7 +50,10 @@ final class LoopLog {
     gathered.removeIf(append -> append.regionId() == regionId);
   }
 
-  /** Ends an iteration. The peers learn in a later one what became durable. */
+  /**
+   * Writes or submits this iteration's appends. The peers are notified of their durability in a
+   * later iteration.
+   */
   void flush() {
     int from = 0;
     while (from < gathered.size()) {
@@ -69,7 +72,7 @@ final class LoopLog {
 
   /** False when the disk is full. */
   private boolean writeInline(LogWriteBatch writes, EncodedAppends made) {
-    links.applies().forEach(Mailbox::wake); // what is committed does not wait for this sync
+    links.applies().forEach(Mailbox::wake); // committed entries must not wait for this sync
     try {
       writes.put(made);
       writes.write(true);

@@ -27,17 +27,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classifies an incoming Raft message before it is stepped: it may be for a live peer, for one that
- * must be created, or for one that is gone. Owned by: its store loop.
+ * Classifies an incoming Raft message before it is stepped: it may be for a live peer, for a peer
+ * that must be created, or for one that is gone. Owned by: its store loop.
  *
- * <p>A message for a lower peer ID than the one here is dropped, and one for a higher ID destroys
- * the peer unless its epoch is older. An older PD reserves IDs in advance, so a successor can have
- * the lower ID; it then waits until the old peer learns of its removal in another way.
+ * <p>A message for a lower peer ID than the local peer's is dropped. A message for a higher ID
+ * destroys the local peer, unless the message's epoch is older. An older PD reserves IDs in
+ * advance, so a replacement peer can have the lower ID. It then has to wait until the old peer
+ * learns of its removal in another way.
  */
 final class MessageFilter {
   /**
-   * Far more regions than one split creates. Beyond it the oldest is dropped, whose split may never
-   * arrive.
+   * Far more regions than one split creates. Beyond this limit the oldest vote is dropped, since
+   * its split may never arrive.
    */
   private static final int MAX_EARLY_VOTES = 10_000;
 
@@ -101,7 +102,10 @@ final class MessageFilter {
     return Epochs.isStale(mine, message.getRegionEpoch()) ? Verdict.DESTROY : Verdict.DROP;
   }
 
-  /** Whether a configuration newer than the sender's excludes it. */
+  /**
+   * Whether the sender is not a member of the local configuration, which is newer than the
+   * sender's.
+   */
   private static boolean senderLeft(Peer peer, RaftMessage message) {
     RegionImage image = peer.image();
     return message.getRegionEpoch().getConfVer() < image.confVer()
@@ -126,7 +130,8 @@ final class MessageFilter {
                 || !isMember(tombstone.getRegion(), message.getFromPeer().getId());
         return left && isStalenessProbe(message) ? Verdict.SENDER_STALE : Verdict.DROP;
       }
-      // A peer that was destroyed while it lagged leaves an old conf_ver. Its vote is gone.
+      // A peer that was destroyed while it lagged leaves a tombstone with an old conf_ver. It must
+      // not be recreated, because its vote is lost.
       if (isMember(tombstone.getRegion(), message.getToPeer().getId())) {
         return Verdict.DROP;
       }
@@ -212,7 +217,10 @@ final class MessageFilter {
         .toList();
   }
 
-  /** Such a region may be waiting for a snapshot from the very candidate that asks for a vote. */
+  /**
+   * Whether the region was merged away. If so, it may be waiting for a snapshot from the candidate
+   * itself, and must not block the vote.
+   */
   private boolean isMerged(RegionImage image) {
     RegionHandle handle = store.directory().handle(image.id());
     return handle != null && handle.mergedInto() != 0;

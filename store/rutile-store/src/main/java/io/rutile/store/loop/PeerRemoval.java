@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a peer with a tombstone, which tells late messages from those for a peer that was added
- * again. Its rows become one of the {@link Remnants}. The tombstone is durable before the peer's
- * log is deleted, so that a crash in between finds either the whole peer or the tombstone. The
- * write may wait for a flush, so it runs on a background worker. Stateless.
+ * Replaces a peer with a tombstone, which distinguishes late messages from messages for a peer that
+ * was added again. The peer's rows become one of the {@link Remnants}. The tombstone is durable
+ * before the peer's log is deleted, so that a crash in between leaves either the whole peer or the
+ * tombstone. The write may wait for a flush, so it runs on a background worker. Stateless.
  */
 public final class PeerRemoval {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRemoval.class);
@@ -41,10 +41,11 @@ public final class PeerRemoval {
   private PeerRemoval() {}
 
   /**
-   * A corrupt replica that a live leader has removed must not hold up the repair.
+   * Decides whether to keep the peer's rows. Those of a corrupt replica that a live leader has
+   * removed are deleted, so that they do not delay the repair.
    *
-   * @param sameRange whether the peer is known to have missed no split, which could leave it with
-   *     the last copy of another region
+   * @param sameRange whether the peer is known not to have missed a split, which could leave it
+   *     with the last copy of another region
    */
   static Rows rowsOf(StoreContext store, Peer peer, boolean sameRange) {
     ReadView view = peer.handle().view();
@@ -103,7 +104,10 @@ public final class PeerRemoval {
     };
   }
 
-  /** A store that exits over a corrupt record cannot start again, and may hold last copies. */
+  /**
+   * Returns the fallback if the read hits corruption. A store that exited over a corrupt record
+   * could not restart, and it may hold the last copy of some regions.
+   */
   static <T> T orIfCorrupt(Supplier<T> read, T fallback) {
     try {
       return read.get();
@@ -136,7 +140,8 @@ public final class PeerRemoval {
   }
 
   /**
-   * A split may have been applied since the loop's image, and its other regions keep their rows.
+   * Returns the newest metadata of the region. A split may have been applied since the loop's image
+   * was taken, and the split-off regions must keep their rows.
    */
   private static Region newest(KvEngine engine, RegionImage image) {
     RegionLocalState stored = LocalRecords.regionState(engine, image.id());

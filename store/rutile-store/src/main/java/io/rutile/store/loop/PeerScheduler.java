@@ -23,10 +23,13 @@ final class PeerScheduler {
   /** How late a hibernated peer's periodic work may be. */
   private static final int PATROL_TICKS_MAX = 5;
 
-  /** Between two batches of a sweep whose messages other servers have to absorb. */
+  /** The pause between two batches of a sweep that sends messages to other servers. */
   private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /** The same for a store that has just started, whose code is not compiled yet. */
+  /**
+   * The pause between two batches if the recipient has just started, and its code is not
+   * JIT-compiled yet.
+   */
   private static final long WAKE_PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final StoreContext store;
@@ -67,8 +70,8 @@ final class PeerScheduler {
   /**
    * Does a bounded share of the work that is due, and returns whether there was any.
    *
-   * @param backlogged whether commands are left in the mailbox. Ticks then slow down, or they would
-   *     start elections against leaders whose heartbeats are waiting there
+   * @param backlogged whether commands are left in the mailbox. Ticks then slow down; otherwise
+   *     followers would campaign while their leaders' heartbeats are still queued in the mailbox
    */
   boolean run(long nowNanos, boolean backlogged) {
     List<Peer> due = ticks.takeDue(backlogged ? nowNanos - backlogDelayNanos() : nowNanos);
@@ -82,7 +85,10 @@ final class PeerScheduler {
     return swept || !due.isEmpty();
   }
 
-  /** Stretches the heartbeat interval to at most two thirds of the others' election timeout. */
+  /**
+   * The tick delay of a backlogged loop. It stretches the heartbeat interval to at most two thirds
+   * of the election timeout.
+   */
   private long backlogDelayNanos() {
     ElectionConfig election = store.config().election();
     return Math.max(
@@ -125,8 +131,8 @@ final class PeerScheduler {
   }
 
   /**
-   * Idle leaders wake when a store returns. They do so slowly, but before its election timers
-   * expire.
+   * Hibernated leaders wake up when a store returns. They are paced, but all wake before that
+   * store's election timers expire.
    */
   private void onLivenessChanged() {
     sweeps.start(

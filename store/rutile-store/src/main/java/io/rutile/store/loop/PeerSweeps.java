@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 final class PeerSweeps<P> {
   static final int BATCH = 256;
 
-  /** A sweep makes up for lost time, at most by one batch for each such delay. */
+  /** A sweep that is running late visits at most one extra batch per this much delay. */
   private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final class Sweep {
@@ -55,10 +55,10 @@ final class PeerSweeps<P> {
   }
 
   /**
-   * Visits every peer after this call. Calls with the reason of a running sweep share one more
-   * pass, with the arguments of the last.
+   * Starts a sweep, which visits every peer after this call. If a sweep with the same reason is
+   * running, one more pass follows it, with the arguments of the last such call.
    *
-   * @param pauseNanos between two batches
+   * @param pauseNanos the pause between two batches
    */
   void start(Object reason, long pauseNanos, Consumer<P> visit, Runnable done) {
     Sweep sweep = running.get(reason);

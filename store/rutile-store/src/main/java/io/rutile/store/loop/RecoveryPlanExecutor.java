@@ -197,7 +197,7 @@ final class RecoveryPlanExecutor {
     report.accept(whole.setRanges(ranges).build());
   }
 
-  /** Reads one engine snapshot, so that rows which are changing hands are not missed. */
+  /** Reads from one engine snapshot, so that rows that are changing owner are not missed. */
   private void addStored(List<PeerReport> peers, RangeReport.Builder ranges) {
     Map<Long, Long> versions = new HashMap<>();
     for (PeerReport peer : peers) {
@@ -217,7 +217,7 @@ final class RecoveryPlanExecutor {
     }
   }
 
-  /** Reads all of the store's records, so that no later stage meets a corrupt one. */
+  /** Scans all of the store's records, so that corruption is found now and not in a later stage. */
   private static void addStopped(EngineSnapshot snapshot, RangeReport.Builder ranges) {
     try (EngineIterator it =
         snapshot.iterator(Cf.RAFT, new byte[] {0}, DataKeys.of(Bytes.EMPTY), ReadOptions.DEFAULT)) {

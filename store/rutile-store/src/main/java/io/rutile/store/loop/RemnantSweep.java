@@ -21,13 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the {@link Remnants} that PD releases. Each store heartbeat names some, with their age,
- * and PD releases those whose range it has seen alive on other stores within that time. A PD that
- * knows nothing of remnants could not recover from them either, so its answer releases those of
- * removed peers, except those that a newer PD has stopped for a recovery.
+ * Deletes the {@link Remnants} that PD releases. Each store heartbeat lists a page of remnants with
+ * their age, and PD releases those whose range it has seen alive on other stores within that time.
+ * An older PD that does not support remnants cannot recover from them either. Its response
+ * therefore releases the remnants of all removed peers, except for peers that a newer PD stopped
+ * for a recovery.
  *
- * <p>Safe for use by any thread. The engine is used only on the install worker, so a heartbeat
- * never waits for the disk.
+ * <p>Thread-safe. The engine is used only on the install worker, so a heartbeat never waits for the
+ * disk.
  */
 final class RemnantSweep {
   private static final Logger LOG = LoggerFactory.getLogger(RemnantSweep.class);
@@ -91,9 +92,9 @@ final class RemnantSweep {
   }
 
   /**
-   * Runs {@code carryOut} once the rows of the peers that a plan stops are safe from an older PD,
-   * which may lead next. They can be all the copies there are. The records name the peers, so that
-   * a late message cannot create an uninitialized one again.
+   * Durably marks the peers that a recovery plan stops, and then runs {@code carryOut}. The marks
+   * protect their rows, which may be the only copies, from an older PD that becomes leader next.
+   * They include the peer IDs, so that a late message cannot recreate an uninitialized peer.
    */
   void guard(StoreHeartbeatResponse response, Runnable carryOut) {
     List<Long> stopped = response.getRecoveryPlan().getTombstonesList();
@@ -123,8 +124,9 @@ final class RemnantSweep {
   }
 
   /**
-   * A split region that never had a peer here may have none anywhere, if PD reused its ID. The
-   * current page gets past those that stay.
+   * The remnants of removed peers. A split region that never had a peer on this store is excluded:
+   * if PD reused its ID, it may have no peer anywhere. The current page is included so that the
+   * sweep gets past remnants that must stay.
    */
   private List<Remnant> ofRemovedPeers() {
     return Stream.concat(

@@ -160,7 +160,10 @@ public final class StoreAgents implements AutoCloseable {
         metrics);
   }
 
-  /** The hash is computed by the scan worker, so a task behind it marks its end. */
+  /**
+   * Runs a consistency check. The scan worker computes the hash, so a task queued after it signals
+   * completion.
+   */
   private CompletionStage<Void> compare(long regionId) {
     CompletableFuture<Void> asked = new CompletableFuture<>();
     toLoop(new PeerCommand.CheckConsistency(regionId, true, asked));
@@ -271,7 +274,7 @@ public final class StoreAgents implements AutoCloseable {
     }
   }
 
-  /** Quarantines what was corrupt before the restart. After the last {@link #load} only. */
+  /** Quarantines what was corrupt before the restart. Call after the last {@link #load}. */
   public void restoreQuarantine() {
     healer.restore();
   }

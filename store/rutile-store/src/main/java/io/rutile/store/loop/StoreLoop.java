@@ -580,7 +580,9 @@ public final class StoreLoop implements Agent, PeerHost {
       }
     }
 
-    /** The log is deleted only once the write that gave the data to the target is synced. */
+    /**
+     * The log is deleted only after the merge target's write, which took over the data, is synced.
+     */
     @Override
     public void retire() {
       forget(peer, store.engine()::sync);

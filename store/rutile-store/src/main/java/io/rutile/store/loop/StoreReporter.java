@@ -68,12 +68,12 @@ public final class StoreReporter {
     this.nextNanos = store.clock().monotonicNanos();
   }
 
-  /** Has the next tick report a finished step of unsafe recovery. Any thread. */
+  /** Makes the next tick report a finished step of unsafe recovery. Any thread. */
   public void onRecovered(StoreReport report) {
     recovered.set(report);
   }
 
-  /** Has the next tick tell PD that the store is stopping. Any thread. */
+  /** Makes the next tick tell PD that the store is stopping. Any thread. */
   public void onStopping() {
     stopping = true;
   }

@@ -13,7 +13,10 @@ import java.util.List;
  * <p>Leases rely on this: a tick never comes sooner than an interval after it was requested.
  */
 final class TickQueue<P> {
-  /** Peers that ask within this share of an interval tick together, and so share Raft frames. */
+  /**
+   * Peers that request a tick within the same slice of an interval tick together, and so share Raft
+   * frames.
+   */
   private static final int SLICES = 16;
 
   /** The most ticks in one iteration of a loop that keeps up. */

@@ -14,9 +14,10 @@ import java.util.function.Supplier;
  * Moves a loop's leaders away while its store is unfit to lead. Runs a few times a second. Owned
  * by: the store loop.
  *
- * <p>When a disk stalls, active regions leave at once. Hibernating regions, and all regions of a
- * store without PD, leave in batches that grow only while transfers succeed: a short stall wakes
- * nothing, and an outage of PD itself costs a few messages.
+ * <p>When a disk stalls, the leaders of active regions are transferred at once. The leaders of
+ * hibernated regions, and all leaders of a store that cannot reach PD, are transferred in batches
+ * that grow only while transfers succeed. So a short stall does not wake any region, and an outage
+ * of PD itself costs only a few messages.
  */
 final class UnfitStoreDrain {
   private static final int BATCH_MIN = 32;

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
  * to warm up on and does not wait. Owned by: the health watch.
  */
 final class WarmUp {
-  /** Without an applied entry for this long the store is idle; leaders find it sooner. */
+  /**
+   * The store counts as idle if it applies no entry for this long. Active leaders reach it sooner
+   * than that.
+   */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Regions that never catch up must not keep the store busy forever. */

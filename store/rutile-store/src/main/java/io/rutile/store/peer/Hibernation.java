@@ -19,21 +19,23 @@ import java.util.concurrent.TimeUnit;
 /**
  * Lets an idle region hibernate: its peers stop Raft's ticks and heartbeats. Owned by: store loop.
  *
- * <p>An idle leader asks its followers once they have the whole log. A follower that agrees
- * hibernates at once; the leader does when all have agreed and nothing has happened since. Any
- * message, proposal or read index wakes a Raft node, and a leader's next message wakes its
- * followers, so a misunderstanding costs only a few messages. There are two ways to ask:
+ * <p>An idle leader asks its followers to hibernate once they have the whole log. A follower that
+ * agrees hibernates at once. The leader hibernates when all followers have agreed and nothing has
+ * happened since. Any message, proposal or read index wakes a Raft node, and a leader's next
+ * message wakes its followers, so a disagreement between peers costs only a few messages. There are
+ * two ways to ask:
  *
  * <ul>
- *   <li>A leader that store liveness covers sets a flag on its heartbeats, which followers echo. A
- *       lone write then costs one heartbeat round, which also delivers its commit index, and a
- *       lease renewal costs nothing but its own round.
+ *   <li>A leader that is covered by store liveness sets a flag on its heartbeats, which followers
+ *       echo. A single write then costs one heartbeat round, which also delivers its commit index,
+ *       and a lease renewal costs only its own round.
  *   <li>After an idle election timeout, any leader sends TiKV's {@code MsgHibernateRequest}.
  * </ul>
  *
  * <p>Hibernation is safe: a follower withholds its vote until it has been awake for an election
- * timeout, or its store has withdrawn its support, and the leader's lease ends before either. It could hide a dead leader, which {@link
- * Failover} and {@link HibernationWatchdog} detect.
+ * timeout, or its store has withdrawn its support, and the leader's lease ends before either.
+ * Hibernation could hide a dead leader, which {@link Failover} and {@link HibernationWatchdog}
+ * detect.
  */
 final class Hibernation {
   /**
@@ -61,8 +63,8 @@ final class Hibernation {
   /** The last index when the leader asked, 0 if it did not. */
   private long askedIndex;
 
-  // A bit for each member, by its position in the region. Consent outlasts heartbeat rounds, or an
-  // overloaded follower's would always come too late.
+  // A bit for each member, by its position in the region. Consent carries over between heartbeat
+  // rounds; otherwise an overloaded follower would always respond too late.
   private long asked;
   private long agreed;
   private boolean hibernated;
@@ -114,7 +116,7 @@ final class Hibernation {
         && !replica.adminProposals().hasInFlight();
   }
 
-  /** Whether an outgoing message carries the flag. */
+  /** Whether an outgoing message carries the hibernate flag. */
   boolean flags(Message message) {
     if (message.getMsgType() != MessageType.MsgHeartbeat) {
       return message.getMsgType() == MessageType.MsgHeartbeatResponse && node.isQuiesced();
@@ -178,7 +180,7 @@ final class Hibernation {
     return true;
   }
 
-  /** A peer on a store that is down has no say: the leader wakes when the store is back. */
+  /** Peers on stores that are down are not asked. The leader wakes up when such a store returns. */
   private boolean isAsked(long peerId) {
     return peerId != replica.peerId() && !support.isDown(peerId);
   }
@@ -188,7 +190,7 @@ final class Hibernation {
     agreed &= ~bitOf(follower);
   }
 
-  /** The Raft node has stepped a message with the flag. */
+  /** Called after the Raft node has stepped a message with the hibernate flag. */
   void onFlagged(Message message) {
     if (message.getTerm() != node.term()) {
       return;

@@ -4,7 +4,10 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Texts;
 
-/** A leader knows that a peer acknowledged entries which its Raft log does not have. */
+/**
+ * Thrown when a leader's heartbeat shows that this peer acknowledged entries that are no longer in
+ * its Raft log.
+ */
 public final class OutdatedDataException extends RutileException {
   OutdatedDataException(long storeId, long regionId, Throwable cause) {
     super(
@@ -18,7 +21,10 @@ public final class OutdatedDataException extends RutileException {
         cause);
   }
 
-  /** Whether a failure is this one, which the store loop wraps to add the peer's state. */
+  /**
+   * Whether a failure is, or was caused by, this exception. The store loop wraps it to add the
+   * peer's state.
+   */
   public static boolean caused(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof OutdatedDataException || (cause != null && caused(cause));

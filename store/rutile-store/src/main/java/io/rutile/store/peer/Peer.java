@@ -45,8 +45,8 @@ import java.util.List;
  * <p>Inputs only change state and mark the peer dirty. At the end of the loop iteration, {@link
  * #drive} proposes the queued requests and handles the node's Readys.
  *
- * <p>Each part may call only those declared before it. Events that go the other way, such as a role
- * change or a restored snapshot, are passed on here.
+ * <p>Each part may call only the parts declared before it. This class forwards events in the other
+ * direction, such as a role change or a restored snapshot.
  */
 public final class Peer {
   private final PeerLog log;
@@ -365,7 +365,10 @@ public final class Peer {
 
   // Time.
 
-  /** Requests one tick, unless the peer hibernates with nothing pending. Follows any wakeup. */
+  /**
+   * Requests one tick, unless the peer hibernates with nothing pending. Called after anything that
+   * may wake the peer.
+   */
   private void requestTick() {
     if (!tickRequested
         && (!node.isQuiesced()
@@ -433,7 +436,7 @@ public final class Peer {
     }
   }
 
-  /** Follows the clock, and changes of the settings and of the region's members. */
+  /** Picks up the current time, and changes to the settings and to the region's members. */
   private void beginTick() {
     periods.advanceTo(replica.host().iterationNanos());
     handle().publishHibernating(node.isQuiesced() && replica.appliedIndex() >= node.commitIndex());
@@ -482,8 +485,8 @@ public final class Peer {
   }
 
   /**
-   * Such a peer can learn of a liveness change later: no client waits, and its bounds end its
-   * lease.
+   * A hibernated leader can handle a liveness change late: no client is waiting, and its lease
+   * bounds end its lease.
    */
   public boolean isHibernatedLeader() {
     return isLeader() && node.isQuiesced();
@@ -501,7 +504,7 @@ public final class Peer {
     replica.wake();
   }
 
-  /** Follows a change of the DR auto-sync state. */
+  /** Applies a change of the DR auto-sync state. */
   public void onReplicationChanged() {
     leadership.drMode().follow();
   }
@@ -551,7 +554,9 @@ public final class Peer {
     return admin.merge().isHandedOver() || log.deferRemoval();
   }
 
-  /** Stops the peer and fails everything that waits in it. The loop deals with its data. */
+  /**
+   * Stops the peer and fails all its pending requests. The store loop is responsible for its data.
+   */
   public void destroy() {
     destroyed = true;
     handle().publish(null);

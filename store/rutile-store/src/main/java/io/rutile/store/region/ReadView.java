@@ -29,8 +29,8 @@ public record ReadView(
     SafeTs safeTs) {
 
   /**
-   * Whether this leader has its range to itself until another is elected: all entries of earlier
-   * terms are applied, and no split or merge is in progress.
+   * Whether this peer is the only writer of its range until another leader is elected: it leads,
+   * all entries of earlier terms are applied, and no split or merge is in progress.
    */
   public boolean ownsRange() {
     return leader && !rangeChanging && appliedTerm == term;

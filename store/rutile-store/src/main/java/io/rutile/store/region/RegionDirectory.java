@@ -163,7 +163,7 @@ public final class RegionDirectory {
             .allMatch(held -> wanted.stream().anyMatch(known -> known.id() == held.id()));
   }
 
-  /** Refuses new snapshots in a stopped peer's range, until it is revived or gone for good. */
+  /** Rejects new snapshots in a stopped peer's range, until the peer is reloaded or removed. */
   public synchronized void beginDeparture(RegionImage image) {
     departing.put(image.id(), image);
   }

@@ -103,7 +103,7 @@ public final class RegionLoad {
     return left <= 0;
   }
 
-  /** Counts the further keys of a batch get toward the next sample. */
+  /** Counts the remaining keys of a batch get toward the next sample. */
   public void advanceSampling(int reads) {
     if (sampleEvery != NEVER) {
       untilSample -= reads;

@@ -1,8 +1,9 @@
 package io.rutile.store.region;
 
 /**
- * Spreads regions evenly, whatever the spacing of their IDs, by Fibonacci hashing. The order is the
- * same for every pool size and store, so a batch from one thread goes to few others.
+ * Spreads regions evenly, regardless of the spacing of their IDs, by Fibonacci hashing. Regions
+ * have the same order for every pool size and store, so a batch from one thread goes to only a few
+ * other threads.
  */
 public final class RegionSpread {
   private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;

@@ -20,9 +20,10 @@ import java.util.List;
  * last copy, so such rows stay until PD has seen their range alive elsewhere. Until then, unsafe
  * recovery can create a region from them. See {@code specs/RangeRecovery.tla}.
  *
- * <p>Invariant: a remnant overlaps neither another one nor a stored region. The write that takes
- * rows from a peer records them, on any thread. The write that gives a range to a peer cuts it out
- * of the records. Records are cut or deleted only on the install worker, or before it starts.
+ * <p>Invariant: a remnant overlaps neither another remnant nor a stored region. The write that
+ * removes a peer's ownership of rows also records them as a remnant, on any thread. The write that
+ * gives a range to a peer also cuts that range out of the records. Records are cut or deleted only
+ * on the install worker, or before it starts.
  */
 public final class Remnants {
   private Remnants() {}
@@ -47,7 +48,7 @@ public final class Remnants {
     batch.put(Cf.RAFT, LocalKeys.remnant(start(remnant.getRegion())), remnant.toByteArray());
   }
 
-  /** Keeps what lies outside the range of {@code owner}. */
+  /** Records the parts of the remnant that are outside the range of {@code owner}. */
   public static void keepOutside(WriteBatch batch, Remnant remnant, Region owner) {
     Region range = remnant.getRegion();
     if (!Bytes.overlap(start(range), end(range), start(owner), end(owner))) {

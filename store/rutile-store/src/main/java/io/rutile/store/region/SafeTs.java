@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replica's safe ts: no write with a lower commit_ts can still arrive. The leader announces each
  * value with the log index that a replica must have applied first, and reads check lazily whether
- * it has. Two announcements are kept pending: the newest, and the oldest, which even a replica that
- * always lags will reach. Thread-safe.
+ * that index is applied. Two announcements are kept pending: the newest and the oldest. Keeping the
+ * oldest lets the safe ts advance even on a replica that always lags. Thread-safe.
  */
 public final class SafeTs {
   private record Announcement(long index, long ts, long epochVersion) {}

@@ -72,7 +72,8 @@ public final class SplitScan {
       return new Result(bytes, keys, List.of(), buckets(engine, image, bytes, config.buckets()));
     }
     if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATED_BYTES) {
-      // As in a scan, the last two pieces together must exceed the maximum, less the error.
+      // As in a scan, the last two pieces together must exceed the maximum size, allowing for
+      // estimation error.
       double minRemainder = 0.9 * config.regionMaxBytes() / config.regionSplitBytes() - 1;
       List<byte[]> estimated =
           new SplitEstimate(engine, image, config.regionSplitBytes(), config.regionSplitKeys())

@@ -170,7 +170,7 @@ public final class StoreSurgery {
     return cut;
   }
 
-  /** Appending an entry again truncates the log after it. */
+  /** Appending an existing entry again truncates the log after it. */
   private void cutAfter(long regionId, long last, RaftLogBatch batch) {
     byte[] entry = log.entry(regionId, last);
     if (entry == null) {

@@ -500,8 +500,8 @@ public record RaftstoreConfig(
   }
 
   /**
-   * A store loop's share of the backlog above which appends are dropped. A leader's flow control is
-   * per region, so only the follower can bound the sum.
+   * One store loop's share of the append backlog, above which incoming appends are dropped. A
+   * leader's flow control is per region, so only the follower's store can bound the total.
    */
   public long loopBacklogBytes() {
     return log.appendBacklogBytes() / pools.storeLoops();

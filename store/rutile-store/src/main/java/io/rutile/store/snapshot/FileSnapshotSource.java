@@ -52,7 +52,7 @@ public final class FileSnapshotSource implements SnapshotSource {
     return data.getFileSize();
   }
 
-  /** That release lists only non-empty CFs, and expects an SST for each. */
+  /** The first release lists only non-empty CFs, and expects an SST for each. */
   @Override
   public RaftSnapshotData toLegacyFormat() {
     SnapshotMeta.Builder meta = data.getMeta().toBuilder().clearCfFiles();

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
  * Throttles snapshot generation, which is most of the CPU cost of moving a peer: always to the
  * configured limit, and to a lower budget while foreground requests need the CPU.
  *
- * <p>All snapshots share the builders' queues, so an urgent one lifts the budget for all. Under a
- * budget, only a few regions may queue. PD starts moves at the configured rate, and a long queue
- * would fill with moves that PD has since given up.
+ * <p>All snapshots share the builders' queues, so an urgent snapshot lifts the budget for all of
+ * them. While a budget applies, only a few regions may queue: PD starts moves at the configured
+ * rate, and a long queue would fill with moves that PD has since canceled.
  *
  * <p>Urgency and slots expire unless a waiting leader renews them, so a peer that goes away need
  * not clean up. Thread-safe.
@@ -26,12 +26,12 @@ public final class SnapshotPace {
   private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * Builds that end sooner form no backlog, and would leave their slots idle until the next Raft
-   * heartbeat.
+   * Builds that finish faster than this do not form a backlog. With few slots, they would leave the
+   * slots idle until the next Raft heartbeat.
    */
   private static final long QUICK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Spans a few store heartbeats, with which PD renews it. */
+  /** How long urgency lasts. It spans a few store heartbeats, whose responses renew it. */
   private static final long URGENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Without a budget, shorter waits than this are skipped and accumulate. */
@@ -121,7 +121,7 @@ public final class SnapshotPace {
     sentBytes += bytes;
   }
 
-  /** The bytes that were built or sent since the last call, whichever are more. */
+  /** The larger of the bytes built and the bytes sent since the last call. */
   public synchronized long drainMovedBytes() {
     long drained = Math.max(builtBytes, sentBytes);
     builtBytes = 0;

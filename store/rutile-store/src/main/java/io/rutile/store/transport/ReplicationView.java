@@ -41,9 +41,9 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
   }
 
   /**
-   * Whether messages may be sent to the store. While one data center continues alone, the other
-   * receives nothing from it. So it stays as it was when both were in sync, and never has newer
-   * data in some regions than in others.
+   * Whether messages may be sent to the store. While one data center runs alone, it sends nothing
+   * to the other. So the other data center keeps the state from when both were in sync, and never
+   * has newer data in some regions than in others.
    */
   public boolean reaches(long storeId) {
     return !isDrAutoSync()

@@ -38,7 +38,8 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private boolean toTikv;
 
   /**
-   * @param quota shared by the queues of all links; one may hold as much as is left of it
+   * @param quota shared by the queues of all links; a queue may grow until it is as large as the
+   *     unused quota
    * @param frameMessagesMax the maximum number of messages per frame
    * @param unreachable receives the store's ID once per outage
    */

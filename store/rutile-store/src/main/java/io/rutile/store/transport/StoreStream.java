@@ -147,7 +147,7 @@ abstract class StoreStream<F extends MessageLite, R> {
     return frame;
   }
 
-  /** The store is alive, so a backoff ends with its current step. */
+  /** Called when the store is known to be alive. Ends any backoff after its current step. */
   final void onHeard() {
     if (stepsLeft > 1) {
       synchronized (this) {
@@ -226,7 +226,7 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   /**
    * A store that is starting accepts a stream and then fails it, so an outage ends only once a
-   * stream has lasted.
+   * stream has stayed open for a while.
    */
   private synchronized void endOutage(Call lasting) {
     if (backoffSteps > 0 && call == lasting) {

@@ -83,8 +83,8 @@ public abstract sealed class Command<R extends Message>
   }
 
   /**
-   * Whether it reads only its own keys, and leaves nothing behind if a read throws, so that it can
-   * be tried on an event loop.
+   * Whether the command can be tried on an event loop: it reads only its own keys, and has no side
+   * effects if a read throws.
    */
   public boolean mayRunInline() {
     return false;

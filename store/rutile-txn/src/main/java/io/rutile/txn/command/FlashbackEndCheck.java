@@ -10,8 +10,8 @@ import io.rutile.txn.error.TxnException;
 import java.util.List;
 
 /**
- * Returns one lock if a flashback has any left in the region. Each prepared range with keys keeps
- * one until it is done, and the region must stay closed until then.
+ * Returns one of a flashback's locks, if any is left in the region. Each prepared non-empty range
+ * keeps a lock until it is restored, and the region must stay in the flashback state until then.
  */
 public final class FlashbackEndCheck extends Command<ScanLockResponse> {
   private final long startTs;

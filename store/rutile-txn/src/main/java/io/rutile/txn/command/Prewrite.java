@@ -119,8 +119,9 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   /**
-   * Any caller's read can raise max_ts into the future, where a commit would be hidden from its own
-   * client. So the store bounds a commit that the client does not, and it falls back to 2PC.
+   * Any caller's read can raise max_ts into the future, and a commit above it would be invisible to
+   * its own client. So if the client sets no max_commit_ts, the store sets one, beyond which the
+   * transaction falls back to 2PC.
    */
   private long maxCommitTs(CommandEnv env) {
     return request.getMaxCommitTs() != 0 || commitKind() == CommitKind.TWO_PHASES
@@ -171,7 +172,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
     Requests.checkStartTs(request.getStartVersion());
     Requests.checkNotEmpty(request.getMutationsList(), "mutations");
     boolean pessimistic = request.getForUpdateTs() != 0;
-    // The Rust client sends each region its own mutations, but the actions of all.
+    // The Rust client sends each region only its own mutations, but the actions for all mutations.
     if (pessimistic && request.getPessimisticActionsCount() < request.getMutationsCount()) {
       throw Requests.bad("fewer pessimistic_actions than mutations");
     }

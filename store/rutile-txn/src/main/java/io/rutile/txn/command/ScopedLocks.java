@@ -9,7 +9,10 @@ import io.rutile.txn.record.LockRecord;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The locks that a request without keys acts on: those of its region, or of its scope there. */
+/**
+ * The locks that a request without keys acts on: all locks of its region, or only those within the
+ * request's scope.
+ */
 record ScopedLocks(List<KeyRange> ranges) {
   static ScopedLocks of(boolean hasScope, KeyRanges scope) {
     return new ScopedLocks(

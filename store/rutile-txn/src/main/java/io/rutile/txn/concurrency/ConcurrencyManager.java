@@ -81,8 +81,8 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   /**
-   * Call before requesting a timestamp from the TSO, and pass the timestamp to the result. It
-   * updates the limit for timestamps in requests.
+   * Call before requesting a timestamp from the TSO, and pass that timestamp to the returned
+   * consumer, which updates the limit for timestamps in requests.
    */
   public LongConsumer beginTsoSample() {
     return limit.beginSample();

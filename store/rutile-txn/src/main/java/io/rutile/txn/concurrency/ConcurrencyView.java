@@ -26,7 +26,10 @@ public interface ConcurrencyView {
    */
   void updateMaxTs(long timestamp, boolean exact);
 
-  /** A timestamp that the TSO cannot have passed yet, by a few seconds; 0 if it is not known. */
+  /**
+   * A timestamp a few seconds ahead of the estimated TSO, which the TSO cannot have passed yet; 0
+   * if unknown.
+   */
   long tsoBound();
 
   /**

@@ -12,13 +12,13 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upper bound on the timestamps that the TSO can have issued: the last one seen, plus the time
- * since. A request with a larger one would raise max_ts into the future and make every later commit
- * wait for it, so it is rejected.
+ * An upper bound on the timestamps that the TSO can have issued: the last sample, plus the time
+ * since. A request with a larger timestamp would raise max_ts into the future and make every later
+ * commit wait for it, so it is rejected.
  *
  * <p>The last sample may be old, and the TSO's clock may have jumped since. So such a timestamp
- * first triggers a new sample and gets a retryable error. It is rejected permanently only if that
- * sample disproves it.
+ * first triggers a new sample and gets a retryable error. It is rejected permanently only if the
+ * new sample shows that the TSO cannot have issued it.
  *
  * <p>Thread-safe. There is no limit before the first sample.
  */
@@ -53,9 +53,9 @@ final class MaxTsLimit {
   }
 
   /**
-   * Starts a TSO sample; pass its timestamp to the result. It is dated to the request, since the
-   * response can take seconds, and timestamps issued meanwhile are valid. A sample disproves only
-   * timestamps that were doubted before it started.
+   * Starts a TSO sample; pass the TSO's timestamp to the returned consumer. The sample is dated to
+   * the request, since the response can take seconds, and timestamps issued meanwhile are valid. A
+   * sample can disprove only timestamps that exceeded the limit before it started.
    */
   LongConsumer beginSample() {
     long askedNanos = clock.monotonicNanos();

@@ -7,8 +7,9 @@ import io.rutile.engine.api.Cf;
  * A compaction that would free space.
  *
  * @param garbageShare how much of the range it would free, from 0 to 1
- * @param filters whether a compaction filter frees it, so that the last level must be rewritten too
- * @param overdue whether it has to run however much it rewrites
+ * @param filters whether a compaction filter frees the space, so that the last level must be
+ *     rewritten too
+ * @param overdue whether it must run regardless of how much it rewrites
  */
 public record Compaction(
     Cf cf, KeyRange range, double garbageShare, boolean filters, boolean overdue) {}

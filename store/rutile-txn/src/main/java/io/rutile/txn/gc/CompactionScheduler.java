@@ -25,13 +25,13 @@ import org.slf4j.LoggerFactory;
  * Runs all compactions that a store starts to free space: for GC, expired keys, orphan values and
  * deleted ranges.
  *
- * <p>They run one at a time, the one with the most bytes freed per byte rewritten first. One that
- * would rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is declined, unless it is
- * small or overdue.
+ * <p>They run one at a time, in order of bytes freed per byte rewritten. A compaction that would
+ * rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is declined, unless it is small
+ * or overdue.
  *
- * <p>All replicas of a region find the same garbage at the same time, and if they all compact, no
- * quorum is fast. So each gets its own time slot by the wall clock. That needs no messages, and a
- * skewed clock costs only latency.
+ * <p>All replicas of a region find the same garbage at the same time, and if they all compacted at
+ * once, every quorum would be slow. So each replica gets its own time slot by the wall clock. That
+ * needs no messages, and a skewed clock costs only latency.
  *
  * <p>Owned by: the GC worker.
  */
@@ -45,7 +45,7 @@ public final class CompactionScheduler {
 
   static final long SLOT_MILLIS = TimeUnit.SECONDS.toMillis(20);
 
-  /** The end of a slot, in which compactions finish and none starts. */
+  /** The last part of a slot, in which no compaction starts so that running ones can finish. */
   private static final long GUARD_MILLIS = SLOT_MILLIS / 4;
 
   /** A compaction that has been queued for this long stops waiting for its slot. */

@@ -95,8 +95,8 @@ public record GcSettings(
               online = true)
           long bytes) {
     /**
-     * The percentage counts only from this fraction of an absolute threshold. A compaction rewrites
-     * whole SST files, however few versions the region has.
+     * The percentage threshold applies only above this fraction (1/n) of an absolute threshold,
+     * because a compaction rewrites whole SST files, however few versions the region has.
      */
     private static final int MIN_FRACTION = 50;
 

@@ -70,8 +70,8 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
 
   /**
    * @param restoring pauses the deletion of transactional garbage. A restore writes old versions
-   *     out of order, so a Delete that seems to hide nothing may yet have to, and a value may still
-   *     be waiting for its write record
+   *     out of order, so a Delete that currently hides no version may still have to hide one, and a
+   *     value's write record may not have arrived yet
    */
   public GcWorker(Parts parts, GcSettings settings, BooleanSupplier restoring) {
     this.restoring = restoring;

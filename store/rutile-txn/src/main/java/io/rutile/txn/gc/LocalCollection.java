@@ -139,7 +139,7 @@ final class LocalCollection {
   }
 
   /**
-   * Compacts what tombstones have made sparse, whether RawKV, GC or a replica's removal wrote them.
+   * Compacts ranges that are mostly tombstones, whether from RawKV, GC or the removal of a replica.
    */
   private void reclaimSpace(int ranges, Runnable done) {
     reclaimedNanos = clock.monotonicNanos();
@@ -396,13 +396,17 @@ final class LocalCollection {
       if (survey != null) {
         finishSurvey(survey);
       } else if (history.deletedValues > 0) {
-        survey(new VersionSurvey(safePoint), start); // to weigh them against the live ones
+        // The survey compares the deleted values with the live ones.
+        survey(new VersionSurvey(safePoint), start);
       } else {
         finish(false, false, this::sweepMark);
       }
     }
 
-    /** A sweep skips the remaining versions of the keys it collects, so its forecast is partial. */
+    /**
+     * A sweep skips the remaining versions of the keys that it collects, so its prediction is
+     * incomplete if it deleted anything.
+     */
     private Mark sweepMark() {
       return new Mark(false, safePoint, wrote ? -1 : region.dataIndex(), 0, dueAt, 0);
     }

@@ -21,15 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the rows that compactions report because {@link VersionFilter} may not finish them.
+ * Collects the rows that compactions report because {@link VersionFilter} cannot drop all their
+ * garbage.
  *
- * <p>A report is only a hint: the garbage is still on disk, complete with its write records, so a
- * report lost in a crash or shutdown leaks nothing. The queue is bounded by bytes. Rows that do not
- * fit, or whose removal fails, are folded into one key range per region, which {@link
+ * <p>A report is only a hint: the garbage is still on disk, complete with its write records, so
+ * losing a report in a crash or shutdown does not leak space. The queue is bounded by bytes. Rows
+ * that do not fit, or whose removal fails, are folded into one key range per region, which {@link
  * LocalCollection} sweeps in its next round.
  *
- * <p>Threads: compaction threads report and never wait for the worker; the {@link GcThreads}
- * remove. The queue is guarded by this.
+ * <p>Threads: compaction threads report and never wait for the worker; the {@link GcThreads} remove
+ * the garbage. The queue is guarded by this.
  */
 final class ReportedRows implements VersionFilter.Leftovers {
   private static final Logger LOG = LoggerFactory.getLogger(ReportedRows.class);

@@ -98,8 +98,8 @@ public final class RetentionGuard {
   }
 
   /**
-   * The error for a write by a transaction that GC has overtaken, or null. GC removes rollback
-   * records up to and including the point that it collects to, so a write must start after it.
+   * The error for a write by a transaction that started at or below the safe point, or null. GC
+   * removes rollback records up to and including the safe point, so a writer must start after it.
    */
   public @Nullable TxnError writeRefusal(long startTs, byte[] key) {
     long collected = known.safePoints().within(key, key);

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A survey of a changed region is due at once if it costs at most {@value #RECORDS_PER_ENTRY}
  * records per applied entry. A single entry can delete thousands of rows, though, so the other
  * changed regions are surveyed too, least recent first, within {@value #RECORDS_PER_ROUND} records
- * per round on average. After a restart, it is unknown which entries were writes. A few of them
- * then do not make a large region count as changed, as long as the engine's estimate of its size
- * stays the same.
+ * per round on average. After a restart, it is unknown which entries were writes. A large region
+ * then does not count as changed if it applied only a few entries and the engine's estimate of its
+ * size is the same.
  *
- * <p>Regions with the most expected garbage come first. Results outlive a restart.
+ * <p>Regions with the most expected garbage come first. Results are kept across restarts.
  *
  * <p>Owned by: the GC worker.
  */
@@ -130,7 +130,7 @@ final class SurveySchedule {
     }
   }
 
-  /** Follows splits, merges and moves; called before each round. */
+  /** Picks up splits, merges and moves; called before each round. */
   void update(List<LocalRegion> regions, List<KeyRange> missed) {
     if (!tryRefresh(regions)) {
       rebuild(regions);
@@ -139,8 +139,8 @@ final class SurveySchedule {
   }
 
   /**
-   * False if a range has changed. Unchanged regions keep their objects, which spares the JVM's
-   * collector.
+   * Returns false if a range has changed. Unchanged regions keep their objects, to reduce
+   * allocation.
    */
   private boolean tryRefresh(List<LocalRegion> regions) {
     for (LocalRegion region : regions) {

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * invisible versions at or below the safe point.
  *
  * <p>This is correct even though a compaction sees only some versions of a row. It drops Lock and
- * Rollback records at or below the safe point, which hide nothing, and Puts and Deletes for which
- * it has seen a newer one at or below the safe point. That newer one stays, and hides the dropped
- * one from every such reader, whatever other files contain.
+ * Rollback records at or below the safe point, which never hide a version, and Puts and Deletes for
+ * which it has seen a newer Put or Delete at or below the safe point. That newer version stays, and
+ * hides the dropped version from every such reader, whatever other files contain.
  *
  * <p>A compaction also sees records that are already deleted: RocksDB applies range tombstones
  * after the filter, and a point tombstone may be in another file. A restore can put older versions
- * under such a record, so it hides nothing until {@link LiveRecords} has confirmed it. Only rows
- * with garbage pay for that read.
+ * under such a record, so a record counts as hiding older versions only once {@link LiveRecords}
+ * has confirmed that it is live. Only rows with garbage pay for that read.
  *
  * <p>Two kinds of garbage are kept, and their rows reported to {@link ReportedRows}. A Delete that
  * is the newest version at or below the safe point may hide versions in other files. A Put whose

@@ -34,14 +34,14 @@ public final class BackgroundQuota {
   private static final double PERCENT = 100;
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** The least that a step costs, for its handoffs. */
+  /** The minimum cost of a step, which covers its thread handoffs. */
   private static final long MIN_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-  /** Under a pace, unused time is saved for this long. */
+  /** While paced, unused time accumulates for at most this long. */
   private static final long PACED_SAVINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * Under a pace, a debt is repaid and the queue drains within this time, so that clients do not
+   * While paced, a debt is repaid and the queue drains within this time, so that clients do not
    * time out.
    */
   private static final long PACED_WAIT_NANOS = 5 * SECOND;
@@ -138,7 +138,10 @@ public final class BackgroundQuota {
     return admit(requests, step);
   }
 
-  /** Runs the steps of one of the store's own jobs on a pool, at the pace while there is one. */
+  /**
+   * An executor that runs the steps of one of the store's own jobs on a pool, throttled while a
+   * pace is set.
+   */
   public Executor pacing(TaskPool pool) {
     return step -> {
       if (!isPaced() || !admit(jobs, () -> pool.resume(Priority.LOW, metered(step)))) {

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-memory pessimistic locks of one region, for one term and one epoch version.
  *
- * <p>Losing such a lock is safe, because prewrite then checks for conflicts itself. Keeping one too
- * long is not: prewrite trusts a lock that it finds. In a later term or version another leader may
- * have written the key, so a table never outlives its own; see {@code specs/LockTable.tla}.
+ * <p>Losing such a lock is safe, because prewrite then checks for conflicts itself. Keeping a lock
+ * too long is unsafe, because prewrite trusts any lock that it finds. In a later term or version
+ * another leader may have written the key, so a table is never used beyond its own term and
+ * version; see {@code specs/LockTable.tla}.
  *
  * <p>Any thread may read. A key's lock changes only under the key's latch.
  */
@@ -50,7 +51,9 @@ public final class LockTable {
     return locks;
   }
 
-  /** Positive if this table is newer than that term and version, zero if it is theirs. */
+  /**
+   * Positive if this table is newer than that term and version, and zero if it has the same ones.
+   */
   int compareWith(long otherTerm, long version) {
     return term != otherTerm
         ? Long.compare(term, otherTerm)

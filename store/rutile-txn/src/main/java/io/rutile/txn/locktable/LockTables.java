@@ -15,8 +15,8 @@ import java.util.function.Function;
 /** The {@link LockTable} of each region that this store leads. Safe for use by any thread. */
 public final class LockTables {
   /**
-   * How long a closed table stays. It outlasts the commands in flight, which would otherwise open a
-   * new one, and the transfer, split or merge that it was closed for.
+   * How long a closed table is kept. It must outlast the commands in flight, which would otherwise
+   * open a new table, and the transfer, split or merge for which it was closed.
    */
   private static final long CLOSED_NANOS = TimeUnit.SECONDS.toNanos(5);
 

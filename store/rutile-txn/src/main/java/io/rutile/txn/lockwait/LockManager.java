@@ -38,21 +38,23 @@ import java.util.function.Function;
  * The lock wait queues of this store: one per key, ordered by start_ts.
  *
  * <p>A release wakes the first waiter. An ordinary waiter gets a write conflict, and retries with a
- * newer for_update_ts. So that the others need not each wait for their own release, they are woken
- * after a short delay, up to the first resumable one. A resumable waiter acquires the lock itself;
- * if it fails to, the next one is woken.
+ * newer for_update_ts. The waiters behind it, up to the first resumable one, are woken after a
+ * short delay, so that each need not wait for a separate release. A resumable waiter acquires the
+ * lock itself; if it fails to, the next waiter is woken.
  *
  * <p>A wait is reported to the deadlock detector when it begins. Most waiters leave soon after
  * their key changes hands, so the remaining ones are reported again only once the new holder has
  * kept the key for a while. Otherwise, a key that passes quickly through a long queue would cause a
  * quadratic number of reports.
  *
- * <p>Thread-safe, with one monitor. Locks without waiters do not take it, which is safe because
- * requests are queued, and locks acquired and released, under the key's latch.
+ * <p>Thread-safe, with one monitor. Acquiring or releasing a lock without waiters does not take the
+ * monitor. That is safe because requests are queued, and locks are acquired and released, under the
+ * key's latch.
  */
 public final class LockManager implements LockEvents {
   /**
-   * Waits for locks up to this size are never rejected, since their requests' quota bounds them.
+   * Waits for locks up to this size are never rejected, since the request memory quota already
+   * bounds them.
    */
   private static final int SMALL_LOCK_BYTES = 1 << 10;
 
@@ -401,8 +403,9 @@ public final class LockManager implements LockEvents {
   }
 
   /**
-   * Ends the waits that a rollback covers, as if they had timed out. The client of a killed
-   * statement is gone, so a lock that its request took later would stay until its TTL.
+   * Ends the waits that a pessimistic rollback covers, as if they had timed out. The client of a
+   * killed statement is gone, so if its request acquired the lock later, the lock would stay until
+   * its TTL expired.
    */
   public void cancel(PessimisticRollbackRequest rollback) {
     if (waiting.get() == 0) {

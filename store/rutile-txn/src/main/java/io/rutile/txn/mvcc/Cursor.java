@@ -24,7 +24,10 @@ final class Cursor implements AutoCloseable {
   private long commitTs;
   private byte @Nullable [] value;
 
-  /** How many more keys to seek without trying steps, and the backoff after the next failed try. */
+  /**
+   * How many more keys to seek directly without trying steps, and the value to use after the next
+   * failed try.
+   */
   private int untried;
 
   private int nextUntried;
@@ -104,7 +107,10 @@ final class Cursor implements AutoCloseable {
     moved(entries.next());
   }
 
-  /** RawKV can put a key of any other length into the write CF. It ends the versions. */
+  /**
+   * RawKV can put keys of any length into the write CF. A key of another length ends the key's
+   * versions.
+   */
   private void moved(boolean hasEntry) {
     value = null;
     valid = false;

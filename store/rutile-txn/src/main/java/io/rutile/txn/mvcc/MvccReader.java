@@ -30,8 +30,8 @@ public final class MvccReader implements AutoCloseable {
   private static final int FILTERED_KEYS = Threshold.of(32);
 
   /**
-   * The number of consecutive failed step attempts after which it returns to seeks, for twice as
-   * long.
+   * The number of consecutive failed step attempts after which the reader returns to seeks, for
+   * twice as many keys as before.
    */
   private static final int TRIES = Threshold.of(2);
 
@@ -51,7 +51,7 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * @param keys how many keys the command has; a large one tries to step from the start
+   * @param keys how many keys the command has; a large command tries stepping from the start
    */
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics, int keys) {
     this.nextTry = keys > FILTERED_KEYS ? 1 : FILTERED_KEYS;
@@ -96,8 +96,8 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * The hint for a record that commits above {@code seenTs}. It is unknown if the key may have
-   * changed since then, because the record could land below that change.
+   * The last-change hint for a record that commits above {@code seenTs}. The hint is unknown if the
+   * key may have changed since {@code seenTs}, because the record could commit below that change.
    */
   public LastChange lastChange(byte[] encodedKey, long seenTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
@@ -187,8 +187,8 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * Moves on to a later key. The keys of a large command are often neighbors, which a cursor over
-   * all rows reaches in a step or two. If they are not, seeks with Bloom filters are cheaper.
+   * Advances to a later key. The keys of a large command are often neighbors, which a cursor over
+   * all rows reaches in a step or two. Otherwise, seeks with Bloom filters are cheaper.
    */
   private Cursor advance(Cursor from, byte[] target) {
     Cursor writes = from;

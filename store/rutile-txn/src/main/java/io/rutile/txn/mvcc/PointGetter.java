@@ -100,8 +100,9 @@ public final class PointGetter implements AutoCloseable {
   }
 
   /**
-   * A single get seeks to the key's newest version first, and to the read timestamp only if that is
-   * too new. The newest is nearly always the one read, and is then known to be cacheable.
+   * A single get seeks to the key's newest version first, and to the read timestamp only if that
+   * version is too new. The newest version is nearly always the visible one, and is then known to
+   * be cacheable.
    */
   private Cursor position(byte[] encodedKey) {
     long from = spec.refusesNewerVersions() ? TimeStamp.MAX : spec.readTs();

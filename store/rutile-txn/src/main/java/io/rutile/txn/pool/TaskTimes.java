@@ -38,7 +38,8 @@ final class TaskTimes {
             "name",
             "priority");
     runs = times(registry, "tikv_yatp_task_poll_duration").labels(name, "0");
-    times(registry, "tikv_yatp_task_exec_duration").share(runs, name, "0"); // never interrupted
+    // A task runs in one poll, so its poll and execution times are equal.
+    times(registry, "tikv_yatp_task_exec_duration").share(runs, name, "0");
   }
 
   private static Histogram times(MetricRegistry registry, String metric) {

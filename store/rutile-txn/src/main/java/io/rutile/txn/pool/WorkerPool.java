@@ -33,8 +33,8 @@ public final class WorkerPool implements TaskPool {
   private static final int FAIRNESS_INTERVAL = 32;
 
   /**
-   * Tasks, including reads, end quickly once the pool is closed. One that does not must not keep
-   * the process from stopping.
+   * Tasks, including reads, end quickly once the pool is closed. This limit keeps a stuck task from
+   * blocking the shutdown.
    */
   private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * key's oldest versions, as long as each is expired or a deletion. They are removed oldest first,
  * so no older version is ever exposed.
  *
- * <p>An expired version above one that has not expired is an overwrite, and waits for the safe
- * point like any other. Nothing stops a change feed from resuming between the two, and it would
- * keep the older value forever. A feed that misses what is removed here ends up with no live value
+ * <p>An expired version above a live version is an overwrite, and waits for the safe point like any
+ * other overwrite. Otherwise a change feed that resumed between the two versions would keep the
+ * older value forever. A feed that misses the versions removed here ends up with no live value
  * either way.
  *
  * <p>The safe point passed in is the newest version that may be removed. No write may be in flight

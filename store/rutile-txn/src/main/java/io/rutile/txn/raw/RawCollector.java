@@ -50,7 +50,9 @@ public final class RawCollector implements GcJob {
   public interface LedRegions {
     List<LedRegion> led();
 
-    /** Leaves out regions of transactional keys, which a snapshot would wake for nothing. */
+    /**
+     * Leaves out regions with only transactional keys, which a snapshot would wake unnecessarily.
+     */
     default LedRegions withRawKeys() {
       return () ->
           led().stream()

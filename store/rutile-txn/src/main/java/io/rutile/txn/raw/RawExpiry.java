@@ -58,14 +58,18 @@ public final class RawExpiry implements GcJob {
 
   @Override
   public void round(SafePoints safePoints, Runnable done) {
-    // Requested in every round, because a write in flight holds it at the previous value.
+    // Requested in every round, because a write in flight holds the resolved timestamp at its
+    // previous value.
     Async.whenComplete(
         limits.resolved().get(),
         (resolved, failure) ->
             gc.remover().after(0, resolved == null ? done : () -> passIfDue(resolved, done)));
   }
 
-  /** The barriers are read last, so one that is missed was set after every removable version. */
+  /**
+   * The barriers are read after the resolved timestamp, so any barrier that this pass misses was
+   * set after every removable version was written.
+   */
   private void passIfDue(long resolved, Runnable done) {
     long pauseNanos =
         Math.min(

@@ -229,7 +229,8 @@ public final class RawService {
           settings.checkSize(start);
           settings.checkSize(end);
           byte[] from = format.encodeKey(start);
-          // Without versions an empty end is the end of all keys, which only the last region has.
+          // In unversioned formats, an empty end means the end of all keys, which only the last
+          // region accepts.
           byte[] to = end.length == 0 ? end : format.encodeKey(end);
           RawDeleteRangeResponse done = RawDeleteRangeResponse.getDefaultInstance();
           if (to.length > 0 && Arrays.compareUnsigned(from, to) >= 0) {

@@ -9,7 +9,7 @@ import io.rutile.base.clock.Clock;
 public interface TtlClock extends Clock {
   long latestWallMillis();
 
-  /** What a new TTL is counted from, on any clock. */
+  /** The start time of a new TTL, for any kind of clock. */
   static long startMillis(Clock clock) {
     return clock instanceof TtlClock several ? several.latestWallMillis() : clock.wallMillis();
   }

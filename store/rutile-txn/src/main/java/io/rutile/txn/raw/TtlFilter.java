@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Drops expired RawKV entries while the default CF of an API V1TTL store is compacted. Each replica
- * does so by the clock of its reads, which a store keeps from running ahead of PD's. RocksDB leaves
- * a tombstone where an older value of the key may remain. Thread-safe.
+ * decides by the same clock as its reads, which the store keeps from running ahead of PD's clock.
+ * RocksDB leaves a tombstone where an older value of the key may remain. Thread-safe.
  */
 public final class TtlFilter implements CompactionFilter {
   private final Clock clock;
@@ -29,7 +29,10 @@ public final class TtlFilter implements CompactionFilter {
             .labels();
   }
 
-  /** A value too short to have an expiry is corrupt, and stays for reads to report. */
+  /**
+   * A value that is too short to have an expiry is corrupt. It is kept, so that reads report the
+   * corruption.
+   */
   static boolean isExpired(byte[] stored, long nowSeconds) {
     return stored.length >= Long.BYTES
         && RawFormat.expired(RawFormatV1Ttl.expireSecondsOf(stored), nowSeconds);

@@ -21,14 +21,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs reads where their {@link Dispatcher} says. Under the leader's lease, a read is one step on
- * one thread: its checks, the snapshot, the read and the response. If it must wait for the snapshot
- * (a read index, a lagging follower), it frees the thread and resumes on the pool.
+ * Runs reads inline or on the pool, as their {@link Dispatcher} decides. Under the leader's lease,
+ * a read is one step on one thread: its checks, the snapshot, the read and the response. If it must
+ * wait for the snapshot (a read index, a lagging follower), it frees the thread and resumes on the
+ * pool.
  *
  * <p>A read restarts at most twice: on the pool if it is abandoned inline, and as background work
- * if it turns out long while that is paced.
+ * if it turns out to be long while background work is paced.
  *
- * <p>Threads: any may start reads. A response completes on the thread that ran or refused the read.
+ * <p>Threads: any thread may start reads. A response completes on the thread that ran or refused
+ * the read.
  */
 public final class ReadExecutor {
   private static final String BUSY = "scheduler is busy";

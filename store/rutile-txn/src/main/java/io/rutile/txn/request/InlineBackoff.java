@@ -3,9 +3,9 @@ package io.rutile.txn.request;
 import io.rutile.base.threshold.Threshold;
 
 /**
- * Keeps requests off the event loops while too many miss the cache there. An abandoned attempt
- * costs more than a completed one saves, so once more than a fifth are abandoned, each sends the
- * next requests straight to the pool.
+ * Keeps requests off the event loops while too many of them miss the cache there. An abandoned
+ * attempt costs more than a completed one saves, so once more than a fifth of the attempts are
+ * abandoned, each further abandoned attempt sends the next few requests straight to the pool.
  *
  * <p>Thread-safe. Lost updates only change the length of a backoff.
  */

@@ -15,11 +15,12 @@ import java.util.concurrent.TimeUnit;
 public final class InlineLoop {
   private static final long BUDGET_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** Renewing the budget takes a task, which is not worth it for less than this. */
+  /** Renewing the budget costs a task, so it is skipped until this much has been spent. */
   private static final long RENEWAL_NANOS = BUDGET_NANOS / 8;
 
   /**
-   * A short request that took longer was probably preempted, and the pools would get no CPU either.
+   * The most that one request is charged. A short request that took longer was probably preempted,
+   * and the pools would not have had CPU either.
    */
   private static final long CHARGE_MAX_NANOS = BUDGET_NANOS / 4;
 

@@ -19,10 +19,15 @@ import io.rutile.txn.error.TxnError;
  * Owned by one thread at a time.
  */
 public final class RequestMemory implements MemoryAccount, AutoCloseable {
-  /** Reads are as few as the threads that run them, so each may hold this much without a charge. */
+  /**
+   * There are only as many running reads as threads, so each read may hold this much without a
+   * charge.
+   */
   private static final long READ_STEP_BYTES = 256 << 10;
 
-  /** Tens of thousands of commands may be waiting for their proposals. */
+  /**
+   * Much smaller for commands, since tens of thousands of them may be waiting for their proposals.
+   */
   private static final long COMMAND_STEP_BYTES = 1 << 10;
 
   /** The heap overhead of a row. */

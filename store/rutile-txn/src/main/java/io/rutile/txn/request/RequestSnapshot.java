@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A region snapshot as one request reads it. Every few hundred entries it checks whether the
- * request is cancelled or over its work budget, and throws if so, so that no read loop has to.
+ * request is cancelled or over its work budget, and throws if so. Read loops therefore need no
+ * checks of their own.
  *
  * <p>Owned by the thread that runs the request. Closing it leaves the region's snapshot open.
  */
@@ -65,7 +66,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   /**
    * @param budgeted whether a long read ends with {@link IncompleteReadException}, so that it can
-   *     restart where long reads belong
+   *     restart on the pool or as background work
    * @param cancellation throws if the read is cancelled
    */
   public static RequestSnapshot forRead(

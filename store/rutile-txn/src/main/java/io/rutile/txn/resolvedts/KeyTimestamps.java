@@ -167,7 +167,9 @@ final class KeyTimestamps {
     }
   }
 
-  /** Returns the position of that many unused bytes. Pages start small: most maps stay so. */
+  /**
+   * Returns the position of that many unused bytes. Pages start small, since most maps stay small.
+   */
   private long allocate(int length) {
     if (pages.isEmpty() || pageEnd + length > pages.getLast().length) {
       byte[] page = new byte[Math.max(length, (int) Math.min(pageBytes, MAX_PAGE_BYTES))];

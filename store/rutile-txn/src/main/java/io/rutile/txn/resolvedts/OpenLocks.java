@@ -12,9 +12,10 @@ import java.util.TreeMap;
 /**
  * The locks of a region by key and by transaction. Not thread-safe.
  *
- * <p>A transaction with too many keys is <i>summarized</i>: only the latest of its further locks is
- * kept, as a witness that the transaction is still open. It then counts as an owner permanently.
- * Once the witness is released, only a new scan can tell whether other locks remain.
+ * <p>A transaction with too many keys is <i>summarized</i>: of its additional locks, only the
+ * latest is kept, as a witness that the transaction is still open. The transaction then stays
+ * listed as an owner permanently. Once the witness is released, only a new scan can tell whether
+ * other locks remain.
  */
 final class OpenLocks {
   /** Rough memory of an entry of {@link #keysOfOwner}. */

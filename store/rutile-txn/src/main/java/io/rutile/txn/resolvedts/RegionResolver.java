@@ -45,7 +45,10 @@ public final class RegionResolver {
   /** When memory is scarce, a transaction keeps one key per region for this much of the quota. */
   private static final long QUOTA_BYTES_PER_KEY = 512 << 10;
 
-  /** The last quarter of the quota is for regions that hold less than this share of it. */
+  /**
+   * The last quarter of the quota is reserved for regions that hold less than this fraction (1/n)
+   * of it.
+   */
   private static final int SMALL_SHARE = 64;
 
   private static final int CHANGE_OVERHEAD_BYTES = 96;

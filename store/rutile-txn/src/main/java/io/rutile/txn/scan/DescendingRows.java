@@ -143,8 +143,8 @@ final class DescendingRows extends NewestRows {
     long changeTs = walkToChange();
     seekBefore(key);
     if (settled && (changeTs == 0 || holdsDelete())) {
-      // A hint of "no earlier change" may lie above a Delete, below which older readers see a
-      // value.
+      // A hint of "no earlier change" may be written above a Delete, below which older readers
+      // still see a value.
       skipDeadRows(changeTs == 0 ? newest : changeTs);
       return false;
     }

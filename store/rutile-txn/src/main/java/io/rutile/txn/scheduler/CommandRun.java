@@ -37,12 +37,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of one command: latches, snapshot, processing, proposal and reply. Everything up to the
- * proposal runs where the {@link Dispatcher} says, and restarts on the pool if it is abandoned
- * inline.
+ * proposal runs inline or on the pool, as the {@link Dispatcher} decides, and restarts on the pool
+ * if it is abandoned inline.
  *
  * <p>Owned by one thread at a time; each step hands it to the next. While it waits for latches, a
- * deadline or a region error may refuse it: the first to set {@code begun} decides. A refused run
- * still gets its latches, and releases them at once.
+ * deadline or a region error may refuse it: whichever sets {@code begun} first decides. A refused
+ * run still gets its latches, and releases them at once.
  */
 final class CommandRun<R extends Message> {
   /**
@@ -148,7 +148,8 @@ final class CommandRun<R extends Message> {
 
   /** Runs on the thread that released the last latch needed. */
   private void latched() {
-    // The event loop is about to wake up for the response of the command that held the latch.
+    // Resuming on the event loop is cheap, since it is about to wake up anyway to send the previous
+    // latch holder's response.
     dispatcher.resume(request, work.isShort(), this::begin);
   }
 

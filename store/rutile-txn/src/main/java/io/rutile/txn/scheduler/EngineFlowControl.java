@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Throttles writes before the engine has to stall. An engine stall blocks everything, including
- * apply on followers, while a rejected client backs off alone.
+ * apply on followers, whereas a rejection makes only that client back off.
  *
  * <p>Two signals are sampled once a second. Too many L0 files mean that flushes outpace
  * compactions, so writes are rate-limited. The limit starts somewhat below the previous throughput,

@@ -78,7 +78,7 @@ public final class TxnScheduler {
         new AdmissionControl(parts.flow(), limits.pendingWriteThreshold(), limits.memoryQuota());
   }
 
-  /** Changes the limits that can change online. */
+  /** Updates the dynamic limits. */
   public void setLimits(long pendingWriteThreshold, long memoryQuota) {
     admission.setLimits(pendingWriteThreshold, memoryQuota);
   }

@@ -342,8 +342,8 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<PessimisticRollbackResponse> pessimisticRollback(
       PessimisticRollbackRequest request) {
-    // Cancel before the rollback, so that no release resumes a waiter behind it, and again
-    // afterwards, for a request that was still queued for its latch.
+    // Cancel the waits before the rollback, so that no release resumes one of them after it. Cancel
+    // again afterwards, for a request that was still queued for its latch.
     parts.locks().cancel(request);
     CompletionStage<PessimisticRollbackResponse> done =
         request.getKeysCount() == 0

@@ -29,15 +29,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every transaction, pipelined ones included, writes a value in the same batch as its lock or
  * write record, and a commit swaps the lock for the record atomically. So a value that has neither
- * in one engine snapshot cannot be read, and below the safe point its transaction cannot return.
- * The rule needs no region boundaries or leadership, so splits, merges and followers do not matter.
- * Consistency checks ignore unreferenced values below the safe point. Bulk loads, which do write
- * values on their own, are the concern of {@link OrphanSweep}.
+ * in one engine snapshot cannot be read, and if it is below the safe point, its transaction can no
+ * longer commit. The rule needs no region boundaries or leadership, so splits, merges and followers
+ * do not matter. Consistency checks ignore unreferenced values below the safe point. Bulk loads do
+ * write values on their own; {@link OrphanSweep} handles them.
  *
  * <p>Raw keys share the default CF. API V2 marks them by a prefix, and V1TTL has no transactions.
- * API V1 does not mark them, so an entry counts as a transactional value only if it is one in every
- * respect: a memcomparable key, followed by an inverted timestamp that PD can have issued, and a
- * value too long to be inlined. A row whose lock or write records cannot be decoded is left alone.
+ * API V1 does not mark them, so an entry counts as a transactional value only if it looks like one
+ * in every respect: a memcomparable key, followed by an inverted timestamp that PD can have issued,
+ * and a value too long to be inlined. A row whose lock or write records cannot be decoded is left
+ * alone.
  *
  * <p>Used once, by one thread.
  */

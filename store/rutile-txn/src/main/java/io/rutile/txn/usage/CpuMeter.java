@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Measures the CPU time of one thread's tasks. Reading the thread's CPU clock is a system call, too
  * slow for every point get. So a task shorter than {@link #SHORT_NANOS} is charged its elapsed
- * time. A longer one is charged, up to its elapsed time, what no task has been charged since the
- * last reading, which is at most {@link #READING_NANOS} older than the task. Owned by that thread.
+ * time. A longer task is charged the CPU time since the last reading that no other task has been
+ * charged, capped at its elapsed time. That reading is at most {@link #READING_NANOS} older than
+ * the task. Owned by that thread.
  */
 final class CpuMeter {
   private static final long SHORT_NANOS = TimeUnit.MICROSECONDS.toNanos(250);

@@ -31,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class AdminCommands {
   /**
-   * How often a region is measured without writes. GC and range deletion shrink it too, and PD
-   * merges it only when it learns of that.
+   * How often a region's size is measured even without writes. GC and range deletion shrink a
+   * region, and PD merges it only once the smaller size is reported.
    */
   private static final Duration REMEASURE_INTERVAL = Duration.ofMinutes(10);
 
@@ -148,8 +148,8 @@ public final class AdminCommands {
   }
 
   /**
-   * Follows up on an applied command. The replica already shows its effect, which {@code before}
-   * lacks.
+   * Handles an applied admin command. The replica already reflects the command, and {@code before}
+   * is the region before it.
    */
   public void onApplied(AdminOutcome outcome, RegionImage before) {
     switch (outcome) {

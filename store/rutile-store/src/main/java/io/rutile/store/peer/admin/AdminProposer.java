@@ -48,7 +48,7 @@ public final class AdminProposer {
     }
 
     if (rule.changesVersion()) {
-      // These writes arrived first, and would fail the epoch check behind the command.
+      // These writes arrived first, and would fail the epoch check if they followed the command.
       requests.flushWrites();
     }
     try {

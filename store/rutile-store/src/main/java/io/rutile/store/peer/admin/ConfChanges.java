@@ -35,14 +35,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the conf changes that PD orders. Owned by: store loop.
+ * Executes the conf changes that PD requests. Owned by: store loop.
  *
  * <p>PD's view may be out of date, so the leader decides whether a change is safe. It appends an
  * empty entry, the probe, and proposes the change only once a quorum of the resulting configuration
  * and every promoted learner have acknowledged it. That proves that they are up, hold the whole log
  * and can write to their disks. See {@code specs/ReplicaRepair.tla}.
  *
- * <p>An order that is invalid or unsafe is logged and dropped; PD repeats it.
+ * <p>A request that is invalid or unsafe is logged and dropped; PD repeats it.
  */
 public final class ConfChanges {
   private static final Logger LOG = LoggerFactory.getLogger(ConfChanges.class);
@@ -140,7 +140,7 @@ public final class ConfChanges {
     boolean costsRoom =
         mayCostRoom
             && before.isMajority(voter -> answered.contains(voter.getId()) && disks.hasRoom(voter));
-    // A voter that is to leave may only be slower to answer than those that stay.
+    // A voter that is being removed may simply be slower to respond than the others.
     long waitedNanos = replica.host().iterationNanos() - pending.sentNanos();
     boolean undecided = mayCostRoom && !costsRoom && waitedNanos < ANSWER_NANOS;
     if (undecided || !isAcknowledged(pending, answered)) {

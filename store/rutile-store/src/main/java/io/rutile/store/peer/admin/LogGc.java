@@ -50,7 +50,7 @@ final class LogGc {
   void compactIfLong() {
     long entries = replica.appliedIndex() - replica.storage().firstIndex();
     RaftstoreConfig.Log config = replica.store().config().log();
-    // A truncation leaves one entry, and adds its own.
+    // A truncation keeps one entry, and is itself an entry.
     if (entries >= Math.max(2, Math.min(config.gcThreshold(), config.gcCountLimit()))
         || log.appendedBytes() - bytesAtCompaction > HIBERNATED_BYTES_MAX) {
       compact(false);
@@ -121,7 +121,8 @@ final class LogGc {
     } else if (replicated < firstIndex
         || replicated - firstIndex < Math.max(2, config.gcThreshold())) {
       skippedTicks++;
-      // A truncation is an entry too: it must not cause the next, or keep a slow follower behind.
+      // A truncation is itself an entry. It must not trigger the next truncation, or keep a slow
+      // follower behind.
       if (replicated <= firstIndex + 1
           || replicated < appliedIndex
           || skippedTicks < config.reserveMaxTicks()) {
@@ -137,7 +138,10 @@ final class LogGc {
     return kept < firstIndex ? 0 : kept;
   }
 
-  /** The peers that are down, if one that is still appending to its log is short of space. */
+  /**
+   * The peers whose stores are down, if some live peer is short of disk space. No entries are kept
+   * for them.
+   */
   private Set<Long> abandonedPeers() {
     var filled = disks.shortOfSpace();
     if (filled.isEmpty()) {

@@ -37,22 +37,24 @@ import org.slf4j.LoggerFactory;
  * The source region's side of a merge. Owned by: store loop.
  *
  * <p>The source's leader proposes PrepareMerge, after which the source accepts no proposals and
- * serves no reads. The source peer on the store of the target's leader then offers it the tail of
- * its log, until that leader proposes CommitMerge with it. To apply CommitMerge, the apply
- * worker asks the local source peer to complete its log from the command, apply it and freeze. One
- * engine write then extends the target and tombstones the source. A crash at any point is safe:
- * both logs hold the commands, and the source's log is deleted only after that write is synced.
+ * serves no reads. The source peer that shares a store with the target's leader then offers that
+ * leader the tail of its log, until the leader proposes CommitMerge with those entries. To apply
+ * CommitMerge, the apply worker asks the local source peer to complete its log from the command,
+ * apply it and freeze. One engine write then extends the target and tombstones the source. A crash
+ * at any point is safe: both logs hold the commands, and the source's log is deleted only after
+ * that write is synced.
  *
  * <p>CommitMerge takes effect only at the target epoch that PrepareMerge names. A source peer that
- * sees a newer epoch knows that the merge has failed, and once a majority agrees, the leader
- * proposes RollbackMerge. But a target may also have skipped the merge and a later split through a
- * snapshot. Unless one peer can rule that out, all voters must agree: the target's leader has
- * absorbed one of them, and that one never will.
+ * sees a newer epoch concludes that the merge has failed, and once a majority agrees, the leader
+ * proposes RollbackMerge. But the newer epoch can also mean that the target peer skipped a
+ * successful merge and a later split by installing a snapshot. Unless some peer can rule that out,
+ * all voters must agree. That is safe because after a successful merge the target's leader has
+ * absorbed one source voter, which will never agree.
  *
  * <p>A peer that missed the merge learns of it from a store that applied it ({@code merge_target}).
- * It keeps its data until the local target peer has taken it over, by CommitMerge or a snapshot, or
- * has been removed. It cannot always tell which peer that is, so a target that finds its source
- * destroyed requests a snapshot.
+ * It keeps its data until the local target peer has taken the data over, by CommitMerge or a
+ * snapshot, or has been removed. The source cannot always identify that target peer, so a target
+ * that finds its source destroyed requests a snapshot.
  */
 public final class MergeSource {
   private static final Logger LOG = LoggerFactory.getLogger(MergeSource.class);
@@ -138,7 +140,8 @@ public final class MergeSource {
     if (replica.node().isLeader()) {
       replica.node().ping(); // tells the followers of the commit at once
     }
-    // A merged peer's check may destroy it, and a later apply result would put its range back.
+    // If the region was merged elsewhere, the check may destroy this peer, and a later apply result
+    // would then put its range back.
     if (mergedInto == null) {
       check();
     }
@@ -255,8 +258,9 @@ public final class MergeSource {
   }
 
   /**
-   * The source's peer beside the target's leader may never apply PrepareMerge, for example if it
-   * needs a snapshot, which a merging region does not build. So the target's leader is moved here.
+   * Asks the target's leadership to move to this store if the merge is stuck. The source peer on
+   * the target leader's store may never apply PrepareMerge, for example if it needs a snapshot,
+   * which a merging region does not build.
    */
   private void attractLeader(long targetId) {
     if (replica.node().isLeader() && ++checksWaited % CHECKS_UNTIL_STUCK == 0) {
@@ -265,8 +269,9 @@ public final class MergeSource {
   }
 
   /**
-   * Whether the changed target on this store cannot have skipped the merge. A snapshot leaves this
-   * peer in place only if a split followed the merge, so its version is above the merged one.
+   * Whether the local target peer's newer epoch proves that the merge failed, because it cannot
+   * have skipped the merge through a snapshot. Such a snapshot leaves this peer in place only if a
+   * split followed the merge, so its version would be above the merged version.
    */
   private boolean provesFailure(Region target) {
     long expected = target.getRegionEpoch().getVersion();
@@ -347,8 +352,9 @@ public final class MergeSource {
   }
 
   /**
-   * Called when the local target peer applies CommitMerge. A reloaded target asks again but gets
-   * only one answer, since a second would unfreeze this peer after it has been absorbed.
+   * Called when the local target peer applies CommitMerge. A reloaded target repeats the request
+   * but gets only one answer, since a second answer would unfreeze this peer after it has been
+   * absorbed.
    */
   public void onCatchUp(StoreCommand.CatchUp request) {
     catchUp = request;
@@ -414,7 +420,10 @@ public final class MergeSource {
     replica.slot().freeze(false);
   }
 
-  /** This peer cannot apply its log, and a merged region has no leader to send it a snapshot. */
+  /**
+   * Tells the target that this peer cannot apply its log. A merged region has no leader to send it
+   * a snapshot.
+   */
   public void onDataMissing() {
     if (catchUp != null) {
       replica.host().apply(new ApplyCommand.SourceLost(catchUp.targetId(), replica.regionId()));
@@ -439,10 +448,10 @@ public final class MergeSource {
   }
 
   /**
-   * Handles another region's snapshot that overlaps this one. The peer yields its range if it knows
-   * that its region was merged, unless the local target peer has yet to absorb it. If it does not
-   * know, it asks the other members and PD, since all members may be stale or gone, so that it
-   * knows when the snapshot is resent.
+   * Handles another region's snapshot that overlaps this region. The peer yields its range if its
+   * region is known to be merged, unless the local target peer has yet to absorb it. If no merge is
+   * known, the peer asks the other members, and also PD because all members may be stale or gone.
+   * It then has the answer when the snapshot is resent.
    */
   void onYieldRange(PeerCommand.YieldRange request) {
     Region into = mergedInto;

@@ -54,7 +54,10 @@ import org.slf4j.LoggerFactory;
 public final class Splits {
   private static final Logger LOG = LoggerFactory.getLogger(Splits.class);
 
-  /** Limits requested splits. Too many regions would exhaust the heap again at every restart. */
+  /**
+   * A heap limit for requested splits. A store with too many regions would run out of heap again at
+   * every restart.
+   */
   private static final long PEERS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3;
 
   private final Replica replica;
@@ -257,8 +260,9 @@ public final class Splits {
   }
 
   /**
-   * Refuses a region ID that this store has or had. Only the leader can: replicas know different
-   * regions, and all of them must apply a committed split.
+   * Refuses a region ID that this store has or had. Only the leader can check this, before it
+   * proposes: each replica's store has different regions, and all replicas must apply a committed
+   * split.
    */
   private @Nullable RegionErrorException collision(List<SplitID> ids) {
     StoreContext store = replica.store();
@@ -307,7 +311,8 @@ public final class Splits {
       createPeers(replica.store(), replica.host(), split.created(), leads);
     }
     if (leads) {
-      replica.node().ping(); // new regions can elect only where the split is known to be committed
+      // The new regions can elect leaders only once the followers learn of the committed split.
+      replica.node().ping();
       for (Region region : split.plan().regions()) {
         if (region.getId() != replica.regionId()) {
           leadership

@@ -10,13 +10,14 @@ import java.util.concurrent.TimeUnit;
  * Decides which followers' appends enter a queue that is bounded by bytes. The others are dropped,
  * and their leaders resend them after a heartbeat.
  *
- * <p>Busy regions would take all free room before such a retry. So refused regions line up, and the
- * upper half of the queue admits an append only if room remains for those ahead of it. The lower
- * half admits any, which keeps the disk busy between retries.
+ * <p>Busy regions would take all free space before such a retry arrives. So refused regions join a
+ * waiting line, and once the queue is half full, an append is admitted only if space remains for
+ * the regions ahead of it. Below half, every append is admitted, which keeps the disk busy between
+ * retries.
  *
- * <p>The line may be long with regions that only catch up, so an append that a quorum may be
- * waiting for can overtake it. Only so many bytes may overtake each head of the line, which
- * therefore keeps moving.
+ * <p>The line may be full of regions that are merely catching up, so an append that a quorum may be
+ * waiting for can overtake them. Only a limited number of bytes may overtake each head of the line,
+ * so the line keeps moving.
  *
  * <p>Thread-safe.
  */
@@ -48,7 +49,8 @@ public final class AppendAdmission {
 
   private synchronized boolean admitInOrder(
       long regionId, Message append, long queued, long limit) {
-    long bytes = Math.min(append.getSerializedSize(), limit / 4); // so that any size gets its turn
+    // The size is capped so that even a very large append is eventually admitted.
+    long bytes = Math.min(append.getSerializedSize(), limit / 4);
     boolean uncommitted = append.getIndex() + append.getEntriesCount() > append.getCommit();
     long room = limit - queued - (uncommitted ? 0 : limit / 8);
     boolean isNew = !line.containsKey(regionId);

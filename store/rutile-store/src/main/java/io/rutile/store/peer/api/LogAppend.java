@@ -129,7 +129,7 @@ public final class LogAppend {
     }
   }
 
-  /** Has the loop notify the peer as soon as the append is durable. */
+  /** Makes the loop notify the peer as soon as the append is durable. */
   public void await() {
     awaited = true;
   }

@@ -189,7 +189,10 @@ public sealed interface PeerCommand extends StoreCommand {
    */
   record ForceLogGc(long regionId) implements ForAdmin {}
 
-  /** The peer's range keeps a newer region from voting here. May be lost: the vote comes again. */
+  /**
+   * The peer's range prevents a newer region from voting on this store. May be lost: the vote
+   * request is resent.
+   */
   record BlocksVote(long regionId) implements ForRepair {}
 
   /**
@@ -236,7 +239,7 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * Has a force leader demote the failed voters, and then return to normal operation.
+   * Makes a force leader demote the failed voters, and then return to normal operation.
    *
    * @param done runs when that has succeeded or failed
    */

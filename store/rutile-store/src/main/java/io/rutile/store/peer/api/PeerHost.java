@@ -22,8 +22,9 @@ public interface PeerHost {
   long queuedBytes();
 
   /**
-   * Whether the region's apply worker has too many bytes queued to take more entries. Half of its
-   * queue is reserved for regions that have waited, or those it has just served would keep it full.
+   * Whether the region's apply worker has too many bytes queued to take more entries. Half of the
+   * queue is reserved for regions that have had to wait; otherwise the regions that were just
+   * served would keep it full.
    */
   boolean isApplyBacklogged(long regionId, boolean hasWaited);
 

@@ -1,7 +1,7 @@
 package io.rutile.store.peer.api;
 
 /**
- * One peer's place on its store loop: when the loop drives it, and how it leaves. Owned by: store
+ * One peer's interface to its store loop, for scheduling and removing the peer. Owned by: store
  * loop.
  */
 public abstract class PeerSlot {
@@ -9,7 +9,7 @@ public abstract class PeerSlot {
   private boolean awaited;
   private boolean frozen;
 
-  /** Has the loop drive the peer before this iteration ends. */
+  /** Makes the loop drive the peer before this iteration ends. */
   public final void markDirty() {
     if (!dirty) {
       dirty = true;
@@ -21,13 +21,15 @@ public abstract class PeerSlot {
     dirty = false;
   }
 
-  /** Has the loop drive the peer now and after every apply, until nothing waits in it. */
+  /** Makes the loop drive the peer now and after every apply, until it has no pending work. */
   public final void await() {
     awaited = true;
     markDirty();
   }
 
-  /** Whether anything may be waiting in the peer. Most peers can skip their queues. */
+  /**
+   * Whether the peer may have pending work. Most peers do not, and can skip checking their queues.
+   */
   public final boolean isAwaited() {
     return awaited;
   }

@@ -110,8 +110,8 @@ public sealed interface StoreCommand
   /**
    * Reloads a peer that yielded its range to a snapshot that was then not installed. Never lost.
    *
-   * @param mergedInto the merge target that it knew of. Without that, regions that yield
-   *     alternately could wait for each other forever
+   * @param mergedInto the peer's known merge target. If it were forgotten, regions that yield in
+   *     turn could wait for each other forever
    */
   record ReloadPeer(long regionId, Region mergedInto) implements StoreCommand {}
 
@@ -148,9 +148,10 @@ public sealed interface StoreCommand
   record HealthCheck(Consumer<Backlog> done) implements ForAllPeers {}
 
   /**
-   * How far the followers of a returning store have come.
+   * The catch-up progress of a returning store's followers.
    *
-   * @param appliedSum of their applied indexes, which changes as long as any of them is active
+   * @param appliedSum the sum of their applied indexes, which changes as long as any of them is
+   *     active
    */
   record Backlog(int followers, int lagging, long appliedSum) {
     public static final Backlog NONE = new Backlog(0, 0, 0);

@@ -19,16 +19,17 @@ import java.util.Set;
  * centres. Owned by: store loop.
  *
  * <ul>
- *   <li>sync, async_wait: they wait.
- *   <li>async, and majority mode: they do not.
+ *   <li>sync, async_wait: commits wait.
+ *   <li>async, and majority mode: commits do not wait.
  *   <li>sync_recover: a leader that finds the other data centre behind lets it catch up, and starts
- *       waiting once the gap is small. When both have every committed entry, it reports that to PD,
- *       which returns to sync once all regions have.
+ *       waiting once the gap is small. When both have every committed entry, the leader reports
+ *       that to PD, which returns to sync once all regions have reported.
  * </ul>
  *
- * <p>Such a report also binds later leaders, which do not know of it. So in sync_recover a new
- * leader waits from its first commit. Only if the other data centre needs a snapshot can it
- * conclude that no report was sent, and commit by majority until that one has caught up.
+ * <p>Such a report also binds later leaders, which cannot tell whether one was sent. So in
+ * sync_recover a new leader waits from its first commit. Only if the other data centre needs a
+ * snapshot can the leader conclude that no report was sent, and commit by majority until that data
+ * centre has caught up.
  */
 public final class DrCommitMode {
   /** Entries that the other data centre may lack when commits begin to wait for it. */
@@ -51,7 +52,7 @@ public final class DrCommitMode {
     apply();
   }
 
-  /** Follows a change of the DR state, the stores' labels or the region's members. */
+  /** Applies a change of the DR state, the stores' labels or the region's members. */
   public void follow() {
     ReplicationView now = replica.store().replication().view();
     if (now.stateId() != view.stateId()) {
@@ -119,7 +120,7 @@ public final class DrCommitMode {
     }
   }
 
-  /** Whether all voters but those of one data centre need a snapshot. */
+  /** Whether only one data centre has voters that do not need a snapshot. */
   private boolean needsSnapshot() {
     Set<Long> near = new HashSet<>();
     for (PeerProgress progress : replica.node().status().progress()) {

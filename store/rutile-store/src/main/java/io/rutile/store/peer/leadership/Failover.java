@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * The follower's side of store liveness: elects a new leader without waiting for Raft's timers,
  * which keep running as the fallback. Owned by: store loop.
  *
- * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease rests
- * on. It campaigns only when enough other stores say the same to make a quorum, so a store that is
- * cut off or was paused starts no elections. Voters campaign one after another, in an order that
- * differs by region, which avoids split votes and spreads the new leaders. A voter goes early when
- * a client is waiting for it, or when it has refused a candidate whose log is behind.
+ * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease depends
+ * on. It campaigns only when a quorum of stores also suspects the leader's store, so a store that
+ * is cut off or was paused does not start elections. Voters campaign one after another, in an order
+ * that differs by region, which avoids split votes and spreads the new leaders. A voter campaigns
+ * early when a client is waiting for it, or when it has rejected a candidate whose log is behind.
  *
  * <p>The store loop schedules {@link #attempt}s, to limit the number of concurrent elections.
  */
@@ -31,7 +31,10 @@ public final class Failover {
   /** No attempt is needed. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** The pause doubles after each campaign; together they last about as long as Raft's timeout. */
+  /**
+   * The pause doubles after each campaign, so this many campaigns take about as long as Raft's
+   * election timeout.
+   */
   private static final int CAMPAIGNS_MAX = 5;
 
   private final Replica replica;
@@ -61,8 +64,8 @@ public final class Failover {
   }
 
   /**
-   * Takes over from the uninitialized peer that a split replaces. Unlike after a restart, what that
-   * one acknowledged is known.
+   * Takes over the embargo of the uninitialized peer that a split replaces. Unlike after a restart,
+   * the leader that the old peer acknowledged is known.
    */
   public void inheritEmbargo(Failover early) {
     stamp = early.stamp;
@@ -82,8 +85,8 @@ public final class Failover {
   }
 
   /**
-   * Called before each Raft tick. A lease may rest on this follower until it gives notice that its
-   * vote embargo is about to end.
+   * Called before each Raft tick. A lease may depend on this follower until it gives notice that
+   * its vote embargo is about to end.
    */
   public void beforeRaftTick() {
     if (node.elections().embargoTicks() == replica.store().config().election().noticeTicks() + 1
@@ -122,7 +125,8 @@ public final class Failover {
   /** The peer is destroyed; an attempt may still be scheduled. */
   public void close() {
     closed = true;
-    // A reloaded peer does not know which leader it acknowledged. A removed one never votes.
+    // Give notice, because a reloaded peer cannot tell which leader it acknowledged. A removed peer
+    // never votes again, so it needs none.
     if (!replica.image().initialized() || replica.image().isMember(replica.peerId())) {
       giveNotice();
     }
@@ -184,7 +188,7 @@ public final class Failover {
       return NEVER;
     }
     scheduled = true;
-    // With no failed leader to blame, an election may be in flight: it goes first.
+    // If no leader has failed, another election may be in flight, so let that one go first.
     int position = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
     // Among regions that are due, the active ones go first.
     return now() + position * staggerNanos() - (node.isQuiesced() ? 0 : 1);

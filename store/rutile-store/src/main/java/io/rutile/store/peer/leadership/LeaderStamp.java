@@ -4,9 +4,9 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.liveness.LivenessView;
 
 /**
- * What a follower's last leader said its lease rests on; see {@link LeaseKeeper}. Without an epoch
- * the lease may rest on the follower's full vote embargo, as those of TiKV and of earlier releases
- * do. Owned by: store loop.
+ * The support epoch that the lease of a follower's last leader depends on; see {@link LeaseKeeper}.
+ * Without an epoch, the lease may depend on the follower's full vote embargo, as the leases of TiKV
+ * and of earlier releases do. Owned by: store loop.
  */
 final class LeaderStamp {
   private long term;

@@ -108,16 +108,18 @@ public final class LeaderTransfer {
       return;
     }
     if (urgent) {
-      offerTo(_ -> true, true); // One that needs a snapshot can still vote.
+      // All peers qualify, since even a peer that needs a snapshot can vote.
+      offerTo(_ -> true, true);
     } else if (!replica.store().standstill().holds()) {
       offerTo(this::isReady, false);
     }
   }
 
   /**
-   * Moves leadership away at any cost, as before a shutdown. If no follower accepts the offer, the
-   * most up-to-date one gets the region anyway, which beats an election. Returns false if no other
-   * voter is replicating; one that merely lags is given time to catch up.
+   * Moves leadership away at any cost, as before a shutdown. If no follower accepts the offer,
+   * leadership goes to the most up-to-date follower anyway, which is better than an election.
+   * Returns false if no other voter is replicating. A voter that merely lags is given time to catch
+   * up.
    */
   public boolean drain() {
     Optional<PeerProgress> closest =
@@ -180,7 +182,10 @@ public final class LeaderTransfer {
     }
   }
 
-  /** This peer can vote and acknowledge if only its data disk is stalled. */
+  /**
+   * Whether a majority could serve after the transfer. This peer counts if only its data disk is
+   * stalled, since it can then still vote and acknowledge.
+   */
   private boolean helpsWithStall(Set<Long> accepted) {
     StoreHealth health = replica.store().health();
     boolean logWorks = health.disk().pendingNanos(DiskActivity.Io.LOG) < REPEAT_NANOS;
@@ -243,7 +248,10 @@ public final class LeaderTransfer {
         .toList();
   }
 
-  /** The progress state shows this only once the snapshot is built, which may take long or fail. */
+  /**
+   * The SNAPSHOT progress state is not enough: it is entered only once the snapshot is built, which
+   * may take long or fail.
+   */
   private boolean needsSnapshot(PeerProgress successor) {
     // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
     long needed =
@@ -253,7 +261,10 @@ public final class LeaderTransfer {
     return successor.state() == ProgressState.SNAPSHOT || needed < replica.storage().firstIndex();
   }
 
-  /** A new leader probes at the end of its own log, so an acceptance says more. */
+  /**
+   * A new leader probes at the end of its own log, so the applied index in an acceptance is a
+   * better estimate.
+   */
   private long probedIndex(PeerProgress successor) {
     Offer open = openOffer();
     Long applied = open == null ? null : open.accepted().get(successor.id());

@@ -39,7 +39,7 @@ public final class Leadership {
   /** Cleared by the thread on which a timestamp request fails, so that the next tick retries. */
   private final AtomicBoolean maxTsRequested = new AtomicBoolean();
 
-  /** Tells the current timestamp request from earlier ones. */
+  /** Distinguishes the current timestamp request from earlier ones. */
   private long maxTsRound;
 
   private boolean maxTsSynced;
@@ -123,7 +123,10 @@ public final class Leadership {
     offers.onLocksApplied(offered);
   }
 
-  /** Reacts to a client that takes this follower for the leader, which may have failed. */
+  /**
+   * Handles a request that a client sent to this follower, which suggests that the leader may have
+   * failed.
+   */
   public void onMisdirectedRequest() {
     failover.onMisdirectedRequest();
     watchdog.onMisdirectedRequest();
@@ -178,7 +181,9 @@ public final class Leadership {
     return maxTsSynced;
   }
 
-  /** Makes a leader distrust max_ts until it has been raised to a timestamp requested now. */
+  /**
+   * Marks a leader's max_ts as unsynced until it has been raised to a newly requested timestamp.
+   */
   public void resyncMaxTs() {
     if (isLeading()) {
       maxTsSynced = false;

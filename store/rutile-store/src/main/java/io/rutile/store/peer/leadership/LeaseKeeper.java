@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * supporters, its messages are stamped with the epoch of the recipient's support, and it steps down
  * when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
  *
- * <p>Any change among the region's own stores voids the lease and raises the revision on the
- * stamps. So a lease rests only on messages with the current stamps, and a follower can tell those
- * from older ones.
+ * <p>Any liveness change among the region's stores invalidates the lease and increments the
+ * revision in the stamps. So a lease depends only on messages with the current stamps, and a
+ * follower can distinguish those from older messages.
  */
 public final class LeaseKeeper {
   private final Replica replica;
@@ -128,7 +128,7 @@ public final class LeaseKeeper {
   }
 
   /**
-   * Follows changes of store liveness and of the region's members. Must be called before the node's
+   * Applies changes of store liveness and of the region's members. Must be called before the node's
    * messages are sent or its progress is used.
    */
   public void refresh() {
@@ -165,7 +165,7 @@ public final class LeaseKeeper {
       bind(replica.host().iterationNanos() + 1);
     }
     if (covered != wasCovered || (covered && hasNewEpoch(before))) {
-      node.ping(); // followers need the new stamps, and one that is back has to catch up
+      node.ping(); // followers need the new stamps, and a returning follower has to catch up
     }
     Peer transferee = image.peer(node.leaderTransferee());
     if (covered && transferee != null && !view.canVote(transferee.getStoreId())) {

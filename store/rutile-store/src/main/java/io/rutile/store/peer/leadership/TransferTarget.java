@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * The follower's side of a leader transfer: answers the offers that {@link LeaderTransfer} sends.
  * Owned by: store loop.
  *
- * <p>A store that is not fit to lead does not answer, nor does a replica with corrupt or missing
- * data. Any other proves that it could serve: its acceptance waits for a write to the data engine,
- * behind the entries that it has yet to apply, and then for a sync of its Raft log.
+ * <p>A follower ignores offers if its store is not fit to lead, or if its data is corrupt or
+ * missing. Otherwise it first proves that it could serve: it accepts only after a write to the data
+ * engine, queued behind the entries that it has yet to apply, and then a sync of its Raft log.
  */
 final class TransferTarget {
   /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
@@ -31,9 +31,9 @@ final class TransferTarget {
   static final long REQUEST = 2;
 
   /**
-   * Priority of an offer by a corrupt leader that no healthy replica has accepted. One that only
-   * shares a file with corrupt data is better: it can serve, and send the snapshot that a healthy
-   * one may need.
+   * Priority of an offer by a corrupt leader that no healthy replica has accepted. A replica that
+   * merely shares a file with corrupt data is a better leader: it can serve, and send the snapshot
+   * that a healthy replica may need.
    */
   static final long CORRUPT = 3;
 

@@ -13,11 +13,11 @@ import java.util.List;
  * heap. When the window is full, committed entries stay in the log until the worker has drained it.
  *
  * <p>The windows of many regions add up, so a region also waits while its worker's queue is long.
- * That cannot deadlock: a worker takes commands from its queue whatever their regions wait for.
- * Owned by: store loop.
+ * That cannot deadlock, because a worker keeps draining its queue even while some of its regions
+ * are blocked. Owned by: store loop.
  */
 final class ApplyWindow {
-  /** Of the entry cache, which all regions of a store share. */
+  /** The window is this fraction (1/n) of the entry cache, which all regions of a store share. */
   private static final int CACHE_SHARE = 32;
 
   private final Replica replica;

@@ -14,11 +14,12 @@ import java.util.Set;
  * loop do not wait for the disk. Each follower has at most one page in flight. Owned by: store
  * loop.
  *
- * <p>A page counts only in the term it was requested in: a leader never rewrites its log, but the
- * next one may.
+ * <p>A page is valid only in the term in which it was requested: a leader never rewrites its log,
+ * but the next leader may.
  *
  * <p>While the loop's mailbox is backlogged, the worker posts an empty page instead of reading. The
- * peer asks again when the loop gets to it, which is after the pages queued before it.
+ * peer repeats the request when the loop handles that empty page, by which time the earlier pages
+ * have been consumed.
  */
 final class EntryFetcher {
   private final Replica replica;

@@ -44,7 +44,10 @@ public final class PeerLog {
   private final SnapshotReceiver receiver;
   private final ApplyWindow window;
 
-  /** The appends that the Raft node has not been told are durable, as a list from the oldest. */
+  /**
+   * The appends that have not been reported to the Raft node as durable, as a linked list, oldest
+   * first.
+   */
   private @Nullable LogAppend oldest;
 
   private @Nullable LogAppend newest;
@@ -271,7 +274,7 @@ public final class PeerLog {
   }
 
   /**
-   * Subscribes to the appends in flight, which may be all that the node's next step is waiting for.
+   * Subscribes to the appends in flight, since the Raft node's next step may depend only on them.
    */
   public void awaitLog() {
     for (LogAppend append = oldest; append != null; append = append.next()) {

@@ -43,7 +43,8 @@ public final class PeerMessenger {
       nonMembers.put(before.getId(), before);
     }
     if (before == null || before.getId() != sender.getId()) {
-      // A long-lived peer that kept each message's copy would make work for the garbage collector.
+      // Keep the region's own Peer object: retaining each message's copy would add garbage
+      // collection work.
       Peer member = replica.image().peer(sender.getId());
       lastSender = member != null ? member : sender;
     }

@@ -74,7 +74,8 @@ public final class PeerStorage implements RaftStorage {
     this.truncatedIndex = applied.getTruncatedState().getIndex();
     this.truncatedTerm = applied.getTruncatedState().getTerm();
     this.lastIndex = Math.max(log.lastIndex(regionId), truncatedIndex);
-    this.lastConfChange = lastIndex; // the log may hold one; finding out is not worth reading it
+    // Assume that the log holds a conf change, since scanning it is too expensive.
+    this.lastConfChange = lastIndex;
     this.lastTerm = term(lastIndex);
     this.lastTermFrom = lastIndex;
   }
@@ -124,7 +125,7 @@ public final class PeerStorage implements RaftStorage {
    * <p>The commit index is rarely worth storing: a peer learns it again from its leader, and never
    * starts with less than it has applied. But a crash may undo a conf change that the engine has
    * not synced, and the peer then restarts with the old members. It could win an election without
-   * the current ones, or wait for the vote of one that is gone. So a commit index that covers a
+   * the current members, or wait for the vote of a removed member. So a commit index that covers a
    * conf change is stored with the first Ready that appends entries or applies the change.
    *
    * @return whether the state has to be stored, even if there are no entries

@@ -248,7 +248,10 @@ public final class Replica {
     installing = false;
   }
 
-  /** From the start of an installation until the log, too, is durable and the peer restarts. */
+  /**
+   * True from the start of a snapshot installation until the log is durable too and the peer
+   * restarts.
+   */
   public boolean isRestoring() {
     return restoring;
   }

@@ -36,7 +36,7 @@ final class SnapshotReceiver {
     replacedRegions = regions;
   }
 
-  /** Has the apply worker replace the region's data with the snapshot. */
+  /** Makes the apply worker replace the region's data with the snapshot. */
   void install(Snapshot snapshot) {
     installing = snapshot;
     replica.onInstalling();

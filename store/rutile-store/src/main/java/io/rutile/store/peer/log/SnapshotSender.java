@@ -90,7 +90,10 @@ final class SnapshotSender {
     return replica.store().snapshotRegistry().pace();
   }
 
-  /** At a low pace, a busy region's log could outrun every snapshot. */
+  /**
+   * Lifts the pacing for an urgent snapshot. At a low rate, a busy region's log could be truncated
+   * past every snapshot before it arrives.
+   */
   private void hurryIfUrgent() {
     if (outrun || lacksRedundancy()) {
       pace().onUrgentSnapshot();
@@ -98,8 +101,8 @@ final class SnapshotSender {
   }
 
   /**
-   * Whether a snapshot of this region is part of a repair, not just of a move. PD knows of more
-   * cases, and tells the store.
+   * Whether a snapshot of this region is part of a repair, not just of a move. PD detects further
+   * cases, and reports them to the store.
    */
   private boolean lacksRedundancy() {
     List<PeerProgress> voters =
@@ -114,7 +117,10 @@ final class SnapshotSender {
             && !isStoreDown(voter.id()));
   }
 
-  /** A region that has just woken up has not counted the ticks of silence. */
+  /**
+   * Uses store liveness, because a region that has just woken up has not counted its peers' silent
+   * ticks.
+   */
   private boolean isStoreDown(long peerId) {
     Peer peer = replica.messenger().find(peerId);
     return peer != null

@@ -24,12 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The force leader state of online unsafe recovery, which restores a region that has lost its
- * majority for good. Owned by: store loop.
+ * The force leader state of online unsafe recovery, which restores a region that has permanently
+ * lost its majority. Owned by: store loop.
  *
  * <p>The survivor that PD chose excludes the failed voters from the quorum, and campaigns among the
  * rest under the usual rules, so it cannot beat a survivor with a longer log. As force leader it
- * holds no lease, and requests fail with {@code RecoveryInProgress}. PD then has it demote the
+ * holds no lease, and requests fail with {@code RecoveryInProgress}. PD then tells it to demote the
  * failed voters to learners; a survivor that is a learner promotes itself in the same change. After
  * that it leaves this state and starts an ordinary election.
  *
@@ -41,7 +41,7 @@ final class ForcedLeadership {
   /** How long a step may take before it is abandoned. */
   private static final int STEP_ELECTION_TIMEOUTS = 6;
 
-  /** After this long without a step, PD has forgotten the recovery. */
+  /** After this long without a step, PD is assumed to have abandoned the recovery. */
   private static final int IDLE_ELECTION_TIMEOUTS = 60;
 
   private final Replica replica;

@@ -19,8 +19,8 @@ final class RecoveryReport {
   private RecoveryReport() {}
 
   /**
-   * PD ranks the survivors by term, then by index, so the term is that of the last entry: the
-   * current one would favor a lagging peer that has only heard of a new leader.
+   * PD ranks the survivors by term, then by index, so the reported term is that of the last entry.
+   * The current term would favor a lagging peer that has merely seen a new leader's term.
    *
    * @param forced whether the peer leads without a majority
    * @param changing whether it has proposed a change of the epoch that is not applied yet

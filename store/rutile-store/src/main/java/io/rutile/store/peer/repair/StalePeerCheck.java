@@ -96,7 +96,9 @@ final class StalePeerCheck {
         && replica.image().self().getRole() == PeerRole.Learner;
   }
 
-  /** With a leader, this peer will soon apply the split. Without, it may have been removed. */
+  /**
+   * If this peer has a leader, it will soon apply the split. Otherwise it may have been removed.
+   */
   void onBlocksVote() {
     if (missingTicks > 0) {
       RegionLookup.askAll(replica);

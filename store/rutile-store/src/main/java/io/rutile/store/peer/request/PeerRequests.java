@@ -178,7 +178,7 @@ public final class PeerRequests {
             .admitsEarlyRead(image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
   }
 
-  /** Answers the clients that are waiting for a follower's stalled disk. */
+  /** Answers the requests that are blocked on a follower's stalled disk. */
   public void releaseStalled() {
     if (replica.node().leaderId() != 0) {
       writes.acknowledgeCommitted();

@@ -252,9 +252,9 @@ final class WriteQueue {
   }
 
   /**
-   * Acknowledges committed writes that a stalled disk keeps from being applied here. Only for a
-   * peer that follows a new leader: it serves no read before it has applied them, and the new
-   * leader has them.
+   * Acknowledges committed writes that a stalled disk prevents this store from applying. Only safe
+   * for a peer that follows a new leader: the peer serves no read before it has applied the writes,
+   * and the new leader has them.
    */
   void acknowledgeCommitted() {
     for (ArrayDeque<PendingWrite> writes : List.of(applying, inFlight)) {

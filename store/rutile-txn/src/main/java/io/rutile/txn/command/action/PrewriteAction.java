@@ -74,7 +74,7 @@ public final class PrewriteAction {
     }
     LastChange lastChange = loaded ? LastChanges.above(newest) : status.lastChange();
     if (lockType == LockType.LOCK && lastChange instanceof LastChange.Unknown) {
-      // A Rollback has no hint, and every later Lock record would inherit that.
+      // A Rollback record has no hint, and every later Lock record would inherit the unknown hint.
       long seenTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
       lastChange = reader.lastChange(mutation.encodedKey(), seenTs);
     }

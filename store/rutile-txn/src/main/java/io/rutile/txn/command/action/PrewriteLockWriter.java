@@ -107,7 +107,7 @@ public final class PrewriteLockWriter {
       minCommitTs = unsignedMax(minCommitTs, held.minCommitTs());
       forUpdateTs = unsignedMax(forUpdateTs, held.forUpdateTs());
     } else if (status instanceof LockStatus.Flushed(Lock held)) {
-      // Readers that pushed it have already read past this lock.
+      // Keep min_commit_ts, since the readers that pushed it have already read past this lock.
       minCommitTs = unsignedMax(minCommitTs, held.minCommitTs());
     }
     Lock.Builder lock =

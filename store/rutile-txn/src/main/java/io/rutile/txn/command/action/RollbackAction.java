@@ -16,11 +16,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rolls back a transaction on one key, and writes a rollback record so that a late prewrite fails.
  *
- * <p>A rollback record is stored at the transaction's start_ts. It is protected if others rely on
- * it, as they do for the primary. Unprotected records are collapsed: a newer one removes the older.
- * If another transaction's commit record occupies that timestamp, a protected rollback sets its
- * overlapped rollback flag. It also sets a GC fence, so that readers do not mistake the rewritten
- * record for the newest after newer ones were collected.
+ * <p>A rollback record is stored at the transaction's start_ts. It is protected if other
+ * transactions rely on it, as they do on the primary's. Unprotected records are collapsed: a newer
+ * one removes the older. If another transaction's commit record occupies that timestamp, a
+ * protected rollback sets the overlapped rollback flag on that record. It also sets a GC fence, so
+ * that readers do not mistake the rewritten record for the newest version after newer versions were
+ * collected.
  */
 public final class RollbackAction {
   /** What to do if the key has neither a lock nor a record of the transaction. */

@@ -86,7 +86,8 @@ public final class TxnChanges {
    */
   public void unlock(byte[] encodedKey, LockRecord record, Lock own, long commitTs) {
     if (record instanceof SharedLocks shared) {
-      // Otherwise, releasing many members of one shared lock would write a quadratic amount.
+      // Replace the previous write of this key. Otherwise, releasing many members of one shared
+      // lock would write a quadratic amount of data.
       if (sharedRest != null && Arrays.equals(sharedRest.key(), encodedKey)) {
         modifies.remove(modifies.lastIndexOf(sharedRest));
         sizeBytes -= encodedKey.length + sharedRest.value().length;
