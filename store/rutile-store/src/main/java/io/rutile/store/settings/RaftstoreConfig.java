@@ -389,7 +389,9 @@ public record RaftstoreConfig(
           Duration gcTimeout,
       @Setting(
               key = "server.snap-io-max-bytes-per-sec",
-              about = "Bytes per second at which snapshots are built, and sent; 0 means no limit.",
+              about =
+                  "Bytes per second at which snapshots are built and sent, and at which PD moves"
+                      + " replicas to this store; 0 means no limit.",
               byDefault = "100MB",
               bytes = true,
               online = true)
