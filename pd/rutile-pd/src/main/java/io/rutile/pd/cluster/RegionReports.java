@@ -92,8 +92,7 @@ final class RegionReports {
     long mib = Math.min(region.sizeMib(), known.sizeMib());
     long keys = Math.min(region.flow().keys(), known.flow().keys());
     for (RegionInfo part : regions.displacedBy(region)) {
-      // An empty region counts as 1 MiB, but merging many empty regions must not add up to a
-      // nonzero size.
+      // An empty region counts as 1 MiB, but a merge of many empty regions is still empty.
       mib += part.sizeMib() > 1 ? part.sizeMib() : 0;
       keys += part.flow().keys();
     }

@@ -42,9 +42,9 @@ public record ClusterImage(
   }
 
   /**
-   * Whether the store is known to hold no regions. An empty entry in the region map is not enough,
-   * because a new PD leader's map starts empty. The store must also have reported zero regions, or
-   * be disconnected while the map is complete.
+   * Whether the store is known to hold no regions. The region map must show none on the store, but
+   * that is not enough, because a new PD leader's map starts empty. The store must also have
+   * reported zero regions, or be disconnected while the map is complete.
    */
   public boolean isEmptied(StoreInfo store) {
     if (regions.onStore(store.id()).regionCount() > 0) {

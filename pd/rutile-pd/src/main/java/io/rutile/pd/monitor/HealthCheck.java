@@ -32,8 +32,8 @@ final class HealthCheck {
   private static final int SURVEY_TICKS = 4;
 
   /**
-   * A healthy map is surveyed at most once per tick for every this many regions. A change in the
-   * outages still triggers a survey immediately.
+   * While the map is healthy, the survey interval is at least one tick per this many regions. A
+   * change in the outages still triggers a survey immediately.
    */
   private static final int REGIONS_PER_TICK = 25_000;
 

@@ -19,8 +19,8 @@ import java.util.TreeMap;
  *
  * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So an
  * older copy is preferred to a quarantined one only after the store has failed to read the
- * quarantined copy. The chosen copy is also verified by reading if a competing copy is quarantined,
- * or if its store has had few ranges to verify so far.
+ * quarantined copy. The chosen copy is verified by reading if it or a competing copy is
+ * quarantined, or if its store has had few ranges to verify so far.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */

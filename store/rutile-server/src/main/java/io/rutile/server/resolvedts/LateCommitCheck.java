@@ -165,8 +165,8 @@ public final class LateCommitCheck implements RegionObserver {
   }
 
   /**
-   * Returns the resolved ts of the key's subscriptions, or 0 if the commit ts is above that of
-   * every subscription.
+   * Returns the resolved ts of the key's subscriptions, or 0 if the commit ts is above every
+   * subscription's resolved ts.
    */
   private long subscribedTs(long regionId, Modify.Put put, long commitTs) {
     if (Long.compareUnsigned(commitTs, feeds.highestResolvedTs()) > 0) {

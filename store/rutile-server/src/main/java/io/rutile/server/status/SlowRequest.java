@@ -4,7 +4,7 @@ package io.rutile.server.status;
  * A request in the slow log.
  *
  * @param millis when it was answered
- * @param source the request source, which the client declares, as it does {@code resourceGroup}
+ * @param source the request source; the client declares both this and {@code resourceGroup}
  * @param omittedBefore the number of slow requests since the previous entry that the rate limit
  *     left out
  */

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * Runs all compactions that a store starts to free space: for GC, expired keys, orphan values and
  * deleted ranges.
  *
- * <p>They run one at a time, in order of bytes freed per byte rewritten. A compaction that would
- * rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is declined, unless it is small
- * or overdue.
+ * <p>They run one at a time, starting with the one that frees the most bytes per byte rewritten. A
+ * compaction that would rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is
+ * declined, unless it is small or overdue.
  *
  * <p>All replicas of a region find the same garbage at the same time, and if they all compacted at
  * once, every quorum would be slow. So each replica gets its own time slot by the wall clock. That

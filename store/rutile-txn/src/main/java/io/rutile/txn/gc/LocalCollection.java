@@ -139,7 +139,8 @@ final class LocalCollection {
   }
 
   /**
-   * Compacts ranges that are mostly tombstones, whether from RawKV, GC or the removal of a replica.
+   * Compacts ranges with a large share of deleted data, whether RawKV, GC or the removal of a
+   * replica deleted it.
    */
   private void reclaimSpace(int ranges, Runnable done) {
     reclaimedNanos = clock.monotonicNanos();

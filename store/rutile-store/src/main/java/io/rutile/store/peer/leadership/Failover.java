@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * which keep running as the fallback. Owned by: store loop.
  *
  * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease depends
- * on. It campaigns only when a quorum of stores also suspects the leader's store, so a store that
- * is cut off or was paused does not start elections. Voters campaign one after another, in an order
- * that differs by region, which avoids split votes and spreads the new leaders. A voter campaigns
- * early when a client is waiting for it, or when it has rejected a candidate whose log is behind.
+ * on. It campaigns only when the stores that suspect the leader's store, including its own, form a
+ * quorum, so a store that is cut off or was paused does not start elections. Voters campaign one
+ * after another, in an order that differs by region, which avoids split votes and spreads the new
+ * leaders. A voter campaigns early when a client is waiting for it, or when it has rejected a
+ * candidate whose log is behind.
  *
  * <p>The store loop schedules {@link #attempt}s, to limit the number of concurrent elections.
  */
