@@ -6,7 +6,7 @@ import java.util.Optional;
  * A committed put or delete, as a {@link Watch} delivers it.
  *
  * @param key the key that was written
- * @param value its new value; empty if the key was deleted
+ * @param value the key's new value; empty if the key was deleted
  * @param commitTimestamp the timestamp at which the change became visible
  * @param lastInCommit whether this is the watch's last change with this timestamp, so that a new
  *     watch from {@code commitTimestamp} would continue with exactly the next one

@@ -74,7 +74,7 @@ public final class ClientOptions {
    *
    * @param ca the certificates of the authorities to trust
    * @param certificate the client's certificate chain
-   * @param key its unencrypted private key, in PKCS#8, PKCS#1 or SEC1 form
+   * @param key the certificate's unencrypted private key, in PKCS#8, PKCS#1 or SEC1 form
    */
   public ClientOptions withTls(Path ca, Path certificate, Path key) {
     TlsFiles files =

@@ -33,7 +33,7 @@ import java.util.Optional;
  * together. Do not sweep during such an import, or expired keys can outlive their index entries.
  * Set a {@code gc.retention}, or sweeps slow down as deleted index entries pile up.
  *
- * <p>Writes read the key first, so they block. Immutable and safe for use by any thread.
+ * <p>Writes read the key first, so they block. Immutable and thread-safe.
  */
 public final class Expiring {
   private static final String TAG = "expires";

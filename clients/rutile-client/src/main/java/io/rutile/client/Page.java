@@ -8,7 +8,7 @@ import java.util.Optional;
  * between two requests make no other entry repeat or go missing. If they delete all entries beyond
  * it, its page is empty.
  *
- * @param entries in the scan's order; unmodifiable
+ * @param entries the page's entries, in the scan's order; unmodifiable
  * @param next the token of the following page; empty on the last one
  * @param previous the token of the preceding page; empty on the first one
  */

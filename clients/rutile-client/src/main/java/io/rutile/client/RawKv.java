@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>A write whose response is lost is sent again. It can therefore take effect twice, and
  * overwrite a concurrent write to the same key. Use {@link #atomic} where that matters.
  *
- * <p>Immutable and safe for use by any thread.
+ * <p>Immutable and thread-safe.
  */
 public final class RawKv implements KeyReader {
   private final RawOps ops;

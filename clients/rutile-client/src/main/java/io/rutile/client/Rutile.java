@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Create one instance and share it: it is safe for use by any thread, and concurrent requests
- * are batched on one stream to each store. It follows splits, merges and leader changes by itself.
+ * <p>Create one instance and share it: it is thread-safe, and concurrent requests are batched on
+ * one stream to each store. It follows splits, merges and leader changes by itself.
  */
 public final class Rutile implements AutoCloseable {
   /** Unix times in seconds, milliseconds or microseconds are at least this large. */
@@ -172,7 +172,7 @@ public final class Rutile implements AutoCloseable {
    * that key's history has been destroyed by other means, such as a range deletion that bypasses
    * transactions or a lossy recovery.
    *
-   * @param token from {@link UndeterminedException#token}
+   * @param token a token from {@link UndeterminedException#token}
    * @return the commit timestamp, or nothing if the transaction did not commit and never will
    * @throws UndeterminedException if the cluster did not answer in time; ask again
    * @throws SnapshotTooOldException if GC may have removed the evidence, so that the outcome will

@@ -92,7 +92,8 @@ public final class Scan implements Iterable<KeyValue> {
    * altered, the page comes from this scan's range, and from the snapshot or transaction that this
    * scan reads. It is not encrypted, so it reveals the first or last key of a page that was shown.
    *
-   * @param token from {@link Page#next} or {@link Page#previous}; null or empty for the first page
+   * @param token a token from {@link Page#next} or {@link Page#previous}; null or empty for the
+   *     first page
    * @throws IllegalArgumentException if {@code size} is not positive, or the token is malformed or
    *     points outside this scan's range
    * @throws IllegalStateException if this scan has a {@linkplain #limit limit}

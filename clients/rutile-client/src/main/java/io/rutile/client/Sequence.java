@@ -13,8 +13,8 @@ import java.util.function.Supplier;
  *
  * <p>It reserves a block of IDs in a transaction of its own, and serves them from memory. So the
  * IDs of one instance increase, those of different instances interleave, and any that go unused are
- * skipped for good. Keep one instance for each key. It is safe for use by any thread, also inside a
- * transaction, unless that transaction locks the sequence's key.
+ * skipped for good. Keep one instance for each key. It is thread-safe, also inside a transaction,
+ * unless that transaction locks the sequence's key.
  *
  * <p><b>IDs repeat if the key is rewound</b>, as it is by a flashback, a restore, an import of an
  * older export, or its deletion. Running instances do not notice, and keep serving blocks that will

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * another and take no locks. It holds nothing on the servers and needs no closing, but reads fail
  * with {@link SnapshotTooOldException} once the GC safe point has passed it.
  *
- * <p>Immutable and safe for use by any thread.
+ * <p>Immutable and thread-safe.
  */
 public final class Snapshot implements KeyReader {
   private final SnapshotReader reader;

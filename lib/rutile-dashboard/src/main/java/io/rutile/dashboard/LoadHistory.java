@@ -43,7 +43,7 @@ public final class LoadHistory {
   /**
    * Records a sample.
    *
-   * @param totals by store ID; a store that did not answer is left out
+   * @param totals the totals by store ID; a store that did not answer is left out
    * @return the point of the minute that this sample completes, if any
    */
   public synchronized Optional<LoadPoint> record(

@@ -52,7 +52,7 @@ public final class ForceNewCluster {
   /**
    * Removes all other members from the group. Does nothing if there are none.
    *
-   * @param options of the store that is opened next
+   * @param options the options of the store that is opened next
    * @return whether anything changed
    * @throws MetaStoreException if the member has no data, or was removed from its group
    */

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * writes wait for that delivery, which keeps the history bounded; PD's own writes do not. The
  * waiting writes share one short deadline, after which compaction no longer spares lagging watches.
  *
- * <p>Safe for use by any thread that may block.
+ * <p>Thread-safe, but call it only from threads that may block.
  */
 public final class SpaceQuota {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceQuota.class);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One {@code EventFeed} stream and its subscriptions. Safe for use by any thread. */
+/** One {@code EventFeed} stream and its subscriptions. Thread-safe. */
 public final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 

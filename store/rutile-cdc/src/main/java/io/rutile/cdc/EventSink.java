@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the events of one connection, in order, until the transport takes them. Regions with the
- * same resolved ts share a message. Safe for use by any thread.
+ * same resolved ts share a message. Thread-safe.
  */
 final class EventSink {
   private static final int MESSAGE_REGIONS_MAX = 1024;
@@ -28,7 +28,7 @@ final class EventSink {
   private sealed interface Entry {
     /**
      * @param owner null for an error, which is never dropped
-     * @param bytes reserved for its rows
+     * @param bytes the memory reserved for the event's rows
      */
     record Queued(@Nullable Subscription owner, Event event, long bytes) implements Entry {}
 

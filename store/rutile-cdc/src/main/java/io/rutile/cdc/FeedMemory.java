@@ -19,7 +19,7 @@ import java.util.concurrent.Executor;
  * is accepted whenever the rows before it are below the limit, so usage can exceed each half by one
  * item.
  *
- * <p>Safe for use by any thread. It calls out only to its executor, so callers may hold any lock.
+ * <p>Thread-safe. It calls out only to its executor, so callers may hold any lock.
  */
 final class FeedMemory {
   /** The source of rows. A scan stops at half of a connection's share to leave room for changes. */

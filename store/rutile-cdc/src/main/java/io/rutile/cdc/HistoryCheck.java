@@ -29,8 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A watch is also refused if its range has a {@link LogGap} after its checkpoint. If a gap is
  * recorded too late for this check, the watch is already registered by then, and {@link
- * ChangeFeeds#onGap} ends it. Changefeeds ignore gaps, as they do on TiKV. Safe for use by any
- * thread.
+ * ChangeFeeds#onGap} ends it. Changefeeds ignore gaps, as they do on TiKV. Thread-safe.
  */
 final class HistoryCheck {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);

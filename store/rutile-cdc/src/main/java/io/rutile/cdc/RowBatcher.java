@@ -21,7 +21,7 @@ final class RowBatcher {
   }
 
   /**
-   * @param bytes reserved for the rows; the holder of the batch must release them
+   * @param bytes the memory reserved for the rows; the holder of the batch must release them
    */
   record Batch(List<Row> rows, long bytes) {}
 

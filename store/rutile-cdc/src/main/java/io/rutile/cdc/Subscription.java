@@ -103,7 +103,7 @@ final class Subscription {
   private boolean delayed;
 
   /**
-   * @param region as of the request; another epoch version ends the subscription
+   * @param region the region as of the request; another epoch version ends the subscription
    * @param range the encoded keys that the client wants
    */
   Subscription(

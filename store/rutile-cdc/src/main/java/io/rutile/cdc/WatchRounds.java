@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * cdc.min-ts-interval}. Rounds run only while a watch is waiting, and only waiting watches receive
  * the result, so idle watches and changefeeds incur no cost.
  *
- * <p>Safe for use by any thread. The monitor is never held while calling out.
+ * <p>Thread-safe. The monitor is never held while calling out.
  */
 final class WatchRounds {
   /** The pause between rounds. Under load, all commits during a pause share the next round. */

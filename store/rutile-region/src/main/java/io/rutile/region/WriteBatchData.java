@@ -32,7 +32,8 @@ public record WriteBatchData(
    * Properties of the entry.
    *
    * @param onePc a one-phase commit: observers see committed rows without a lock before them
-   * @param flashback written by flashback, so allowed while the region is in that state
+   * @param flashback whether the entry is written by flashback, so allowed while the region is in
+   *     that state
    */
   public record Flags(boolean onePc, boolean flashback) {
     public static final Flags NONE = new Flags(false, false);

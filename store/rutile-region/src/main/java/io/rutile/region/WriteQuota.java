@@ -26,7 +26,7 @@ public final class WriteQuota implements RaftKv {
   }
 
   /**
-   * @param bytes per second, 0 for no limit
+   * @param bytes the bytes per second; 0 for no limit
    * @param maxDelayNanos the longest delay of one write
    */
   public void setLimit(long bytes, long maxDelayNanos) {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Raw keys: each operation on one key is atomic. A write whose response was lost is resent, except
- * for swaps and for puts and deletes {@code forCas}, which end UNDETERMINED. Methods block, copy
- * their arguments and throw {@link KvException}. Safe for use by any thread.
+ * A RawKV client. Single-key operations are atomic. A write is retried if its response is lost,
+ * except for compare-and-swap and for puts and deletes with {@code forCas} set, which fail with
+ * UNDETERMINED. Methods block, copy their arguments and throw {@link KvException}. Thread-safe.
  *
  * @deprecated Use {@link io.rutile.client.Rutile#raw}.
  */
@@ -63,7 +63,7 @@ public final class RawClient {
     return new SwapResult(swap.swapped(), swap.found());
   }
 
-  /** Values of those keys that exist. */
+  /** Returns the key-value pairs of the keys that exist. */
   public List<Pair> batchGet(List<byte[]> keys) {
     return Legacy.pairs(plain.getAll(Legacy.copies(keys)));
   }
@@ -75,7 +75,10 @@ public final class RawClient {
     Legacy.write(plain.putAllByRegion(entries));
   }
 
-  /** At most {@code limit} pairs of [start, end) in order; an empty end for no bound. */
+  /**
+   * Returns up to {@code limit} key-value pairs in [start, end), in key order. An empty {@code end}
+   * means unbounded.
+   */
   public List<Pair> scan(byte[] start, byte[] end, int limit) {
     return Legacy.scan(plain::scan, start, end, limit);
   }

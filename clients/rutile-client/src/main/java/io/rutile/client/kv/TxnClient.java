@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Transactions under snapshot isolation. Safe for use by any thread.
+ * Transactions under snapshot isolation. Thread-safe.
  *
  * @deprecated Use {@link io.rutile.client.Rutile}.
  */

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports region buckets to the PD leader. One call is in flight at a time, and the next carries
  * the newest report of each region that arrived meanwhile. A failed call is not retried, since
- * regions report again. Safe for use by any thread.
+ * regions report again. Thread-safe.
  */
 final class BucketReports {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReports.class);

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * Until a member has answered, a discovery waits for all addresses, and a late response is still
  * used.
  *
- * <p>Safe for use by any thread; nothing blocks.
+ * <p>Thread-safe; nothing blocks.
  */
 final class LeaderTracker {
   /** Stores pass PD's errors on as text, and clients recognize an outage by this prefix. */

@@ -32,8 +32,8 @@ import java.util.concurrent.Future;
 /**
  * A client of the Placement Driver, for stores and applications. Calls go to the leader. While
  * there is none, they are retried with backoff until the request timeout. Futures fail only with
- * {@link PdException}. Keys are encoded, like region boundaries. Safe for use by any thread. No
- * method blocks; code that may block can use {@link #await}.
+ * {@link PdException}. Keys are encoded, like region boundaries. Thread-safe. No method blocks;
+ * code that may block can use {@link #await}.
  */
 public interface PdClient extends AutoCloseable {
   /** Returns the cluster ID, which is never zero. */
@@ -100,7 +100,7 @@ public interface PdClient extends AutoCloseable {
   /**
    * Scans regions in key order, starting with the one that holds {@code startKey}.
    *
-   * @param endKey exclusive; empty for no bound
+   * @param endKey the end key, exclusive; empty for no bound
    * @param limit zero or negative for no limit
    */
   CompletableFuture<List<RegionInfo>> scanRegions(byte[] startKey, byte[] endKey, int limit);

@@ -6,7 +6,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 /**
  * The stream that carries region heartbeats to PD and operator steps back. It reconnects
  * automatically, following the leader. Heartbeats are dropped while there is no connection; {@link
- * Listener#onConnected} signals that they should be sent again. Safe for use by any thread.
+ * Listener#onConnected} signals that they should be sent again. Thread-safe.
  */
 public interface RegionHeartbeats extends AutoCloseable {
   /**

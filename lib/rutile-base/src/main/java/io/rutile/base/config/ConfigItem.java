@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the dotted key, for example {@code raftstore.raft-max-inflight-msgs}
  * @param about a one-sentence description
  * @param allowed a description of the allowed values
- * @param defaultValue in TOML syntax; null if derived from the machine or other settings
+ * @param defaultValue the default value in TOML syntax; null if derived from the machine or other
+ *     settings
  * @param online whether it can be changed at runtime
  */
 public record ConfigItem(

@@ -117,7 +117,7 @@ public final class ConfigMapper<T extends Record> {
   /**
    * Parses TOML on top of the defaults.
    *
-   * @param source its name in error messages
+   * @param source the name of the input in error messages
    */
   public T parse(String source, String toml) {
     List<String> unknown = new ArrayList<>();

@@ -16,8 +16,8 @@ public final class ConfigRecords {
   /**
    * A copy with some settings overridden. Bounds are not checked: they apply only to user input.
    *
-   * @param changes by full key; a string is parsed, and any other value must be of the component's
-   *     type
+   * @param changes the new values by full key; a string is parsed, and any other value must be of
+   *     the component's type
    */
   public static <T extends Record> T with(T config, Map<String, ?> changes) {
     @SuppressWarnings("unchecked") // getClass of a T is a Class<T>

@@ -46,7 +46,7 @@ public final class OtherKeys {
   /**
    * A line of the list.
    *
-   * @param type as written in the list
+   * @param type the type as written in the list
    * @param note why the key is ignored or rejected, or its current name
    */
   public record Entry(String key, String type, String note) {

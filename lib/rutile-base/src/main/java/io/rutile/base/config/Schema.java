@@ -138,7 +138,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   /**
    * Instantiates the record. If it rejects its values, reports that and falls back to the defaults.
    *
-   * @param values by key; missing ones take their defaults
+   * @param values the values by key; missing ones take their defaults
    */
   Object create(Map<String, ? extends @Nullable Object> values, RejectionListener rejections) {
     @Nullable Object[] held = new Object[parts.size()];

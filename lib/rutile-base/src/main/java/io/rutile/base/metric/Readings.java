@@ -16,7 +16,7 @@ public interface Readings {
   interface Sink {
     /**
      * @param name the exported name, which no other metric in the registry may have
-     * @param labels by name; may be empty
+     * @param labels the label values by name; may be empty
      */
     void put(String name, Map<String, String> labels, double value);
   }

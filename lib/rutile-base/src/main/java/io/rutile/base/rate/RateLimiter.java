@@ -6,8 +6,7 @@ import java.util.function.LongSupplier;
 /**
  * Limits the combined throughput of its callers to a number of bytes per second. Each reservation
  * queues behind the earlier ones, and idle time is not saved up for a burst. A change of the rate
- * forgives the backlog, so that raising a very low limit takes effect at once. Safe for use by any
- * thread.
+ * forgives the backlog, so that raising a very low limit takes effect at once. Thread-safe.
  */
 public final class RateLimiter {
   private static final double NANOS_PER_SECOND = 1e9;

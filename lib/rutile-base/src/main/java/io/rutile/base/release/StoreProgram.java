@@ -16,7 +16,7 @@ public enum StoreProgram {
   static final String MARK = "rutile";
 
   /**
-   * @param gitHash as the store reported it
+   * @param gitHash the Git hash as the store reported it
    * @param engine the store's {@code engine} label, or empty
    */
   public static StoreProgram of(String gitHash, String engine) {

@@ -5,7 +5,7 @@ import java.lang.classfile.CodeTransform;
 /**
  * A fault injected into one method, for mutation testing.
  *
- * @param name its name in reports
+ * @param name the mutant's name in reports
  * @param className the binary name of the class to change
  * @param methodName the method to change, including all overloads
  * @param transform the change to the method's code

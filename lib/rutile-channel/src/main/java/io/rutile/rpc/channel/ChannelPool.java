@@ -98,8 +98,8 @@ public final class ChannelPool implements AutoCloseable {
    * A pool for forwarded calls, which their clients may pause. It makes no transparent retries, for
    * which gRPC would keep any number of a client's empty messages.
    *
-   * @param loops as for the constructor; with gRPC's own, cancelled calls would stay queued behind
-   *     a full socket
+   * @param loops the event loops, as for the constructor; with gRPC's own loops, cancelled calls
+   *     would stay queued behind a full socket
    */
   public static ChannelPool forForwarding(ChannelOptions options, EventLoops loops) {
     ChannelPool pool = new ChannelPool(options, loops);

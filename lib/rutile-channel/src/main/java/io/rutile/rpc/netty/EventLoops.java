@@ -36,7 +36,7 @@ public final class EventLoops implements AutoCloseable {
 
   /**
    * @param name the prefix of the thread names, as in {@code name-1-0}
-   * @param threads at least 1
+   * @param threads the number of threads, at least 1
    */
   public static EventLoops create(String name, int threads) {
     boolean epoll = hasEpoll();

@@ -51,7 +51,8 @@ final class PrivateKeyFile {
   }
 
   /**
-   * @param chain from {@code certificatePath}; the key must be that of the first certificate
+   * @param chain the certificates read from {@code certificatePath}; the key must be that of the
+   *     first certificate
    * @throws TlsException when there is no usable key, or it does not match
    */
   static PrivateKey read(Path path, X509Certificate[] chain, Path certificatePath) {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
  *
  * @param ca the trusted certificates
  * @param cert this process's certificate chain
- * @param key its unencrypted private key: PKCS#8, PKCS#1 or SEC1
+ * @param key the certificate's unencrypted private key: PKCS#8, PKCS#1 or SEC1
  * @param allowedNames the names that a peer's certificate must have
  */
 public record TlsFiles(Path ca, Path cert, Path key, AllowedNames allowedNames) {}

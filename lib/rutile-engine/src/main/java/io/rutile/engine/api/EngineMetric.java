@@ -5,8 +5,9 @@ import java.util.Map;
 /**
  * A sample of an engine metric, under TiKV's name for it.
  *
- * @param name for example {@code tikv_engine_size_bytes}
- * @param labels in the order in which TiKV registers them, for example {@code db=kv, type=write}
+ * @param name the metric name, for example {@code tikv_engine_size_bytes}
+ * @param labels the labels in the order in which TiKV registers them, for example {@code db=kv,
+ *     type=write}
  * @param counter whether the value only grows while the engine is open
  */
 public record EngineMetric(

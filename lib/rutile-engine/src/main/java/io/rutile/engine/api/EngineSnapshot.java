@@ -11,7 +11,7 @@ public interface EngineSnapshot extends EngineReader, AutoCloseable {
   /**
    * Offers a row read from this snapshot to the row cache. It is cached only if still current.
    *
-   * @param key without the data prefix, and in the write CF without a timestamp
+   * @param key the key without the data prefix, and in the write CF without a timestamp
    */
   default void keep(Cf cf, byte[] key, CachedRow row) {
     // No row cache by default.

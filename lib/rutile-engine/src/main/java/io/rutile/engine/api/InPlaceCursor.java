@@ -89,7 +89,7 @@ public abstract class InPlaceCursor implements AutoCloseable {
   /**
    * Moves to one of the entries that {@link #lookAhead} has just returned.
    *
-   * @param count its one-based position in the batch
+   * @param count the entry's one-based position in the batch
    */
   public void skip(int count) {
     throw new IllegalStateException("no entries have been exposed for reading in place");

@@ -3,7 +3,7 @@ package io.rutile.engine.api;
 /**
  * The compression of an SST file that is exported for other programs to read.
  *
- * @param level on the compression library's own scale; 0 for its default
+ * @param level the level on the compression library's own scale; 0 for its default
  */
 public record SstCompression(Type type, int level) {
   /** The algorithms that all readers of such files support. */

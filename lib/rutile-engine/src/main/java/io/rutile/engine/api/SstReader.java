@@ -1,6 +1,6 @@
 package io.rutile.engine.api;
 
-/** Reads one SST file that is not part of an engine. Safe for use by any thread. */
+/** Reads one SST file that is not part of an engine. Thread-safe. */
 public interface SstReader extends AutoCloseable {
   /** A cursor over the whole file. The caller closes it before the reader. */
   EngineIterator iterator();

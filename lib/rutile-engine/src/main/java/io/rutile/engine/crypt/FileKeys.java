@@ -165,7 +165,7 @@ public final class FileKeys {
    * Calls {@link #rewrap} now and periodically. Close the result before releasing the directory
    * lock: a late rewrap would drop the data keys that the next owner has added.
    *
-   * @param timers not shared, because KMS calls block
+   * @param timers dedicated timers, because KMS calls block
    */
   public AutoCloseable followKmsRotation(Timers timers) {
     scheduleRewrap(timers, Duration.ZERO);

@@ -3,7 +3,7 @@ package io.rutile.engine.crypt;
 /**
  * One key in a key management service. The key never leaves the service, which only wraps and
  * unwraps the AES key that acts as the {@link MasterKey}. Calls block for a bounded time, and fail
- * with a {@link KmsException}. Implementations are safe for use by any thread.
+ * with a {@link KmsException}. Implementations are thread-safe.
  */
 public interface Kms {
   /** Opens the service that settings of type {@code kms} name, without contacting it. */

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Where master keys come from: a key file or a KMS. Safe for use by any thread. */
+/** Where master keys come from: a key file or a KMS. Thread-safe. */
 public interface MasterKeySource {
   /** How often long-running users call {@link #refresh}. */
   Duration REFRESH_PERIOD = Duration.ofMinutes(10);

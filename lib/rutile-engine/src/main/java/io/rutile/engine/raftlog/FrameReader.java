@@ -14,7 +14,7 @@ final class FrameReader {
   /**
    * A valid frame.
    *
-   * @param offset its position in the file
+   * @param offset the frame's position in the file
    * @param bytes header, payload and padding
    * @param payloadEnd the end of the payload in {@code bytes}
    */

@@ -58,7 +58,7 @@ public final class EngineDirectory {
    * Checks that these keys decrypt the engine's files. Counter mode has no checksum, so the wrong
    * key would turn every file into garbage without an error.
    *
-   * @param directory of an engine whose {@link #CURRENT} file is encrypted
+   * @param directory the directory of an engine whose {@link #CURRENT} file is encrypted
    */
   public static void requireRightKeys(Path directory, FileKeys keys) throws IOException {
     String expected = "MANIFEST-";

@@ -27,7 +27,7 @@ final class RocksSstReader extends NativeChild implements SstReader {
   private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param options freed with the reader
+   * @param options the options, which are freed with the reader
    */
   RocksSstReader(RocksKvEngine engine, Options options, Path file) {
     super(engine, new UseGate(file.toString(), 1));

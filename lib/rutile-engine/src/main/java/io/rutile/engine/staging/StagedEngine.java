@@ -78,7 +78,7 @@ public final class StagedEngine extends ForwardingEngine {
 
   /**
    * @param engine is closed with this one; its batches must be {@link EncodedBatch}es
-   * @param maxKeys staged keys at which a lane is drained; 0 stages nothing
+   * @param maxKeys the number of staged keys at which a lane is drained; 0 stages nothing
    * @param maxStoredLocks the most keys of the engine's lock CF to keep in memory
    */
   public StagedEngine(KvEngine engine, int maxKeys, int maxStoredLocks) {

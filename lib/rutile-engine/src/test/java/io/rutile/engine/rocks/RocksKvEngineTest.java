@@ -131,7 +131,7 @@ class RocksKvEngineTest {
     }
   }
 
-  /** RocksDB writes a new file of its options whenever they change. */
+  /** RocksDB writes a new OPTIONS file whenever an option changes. */
   private static String newestOptions(Path path) throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "OPTIONS-*")) {
       String newest = "";

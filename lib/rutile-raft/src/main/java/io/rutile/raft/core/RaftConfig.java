@@ -5,13 +5,14 @@ import java.util.random.RandomGenerator;
 /**
  * The configuration of a Raft node. Immutable; the defaults are TiKV's.
  *
- * @param id of this peer, not 0
+ * @param id this peer's ID; must not be 0
  * @param electionTicks a follower that has not heard from its leader for this long may start an
  *     election; for this long it also grants no vote, which is what leases rest on
  * @param minElectionTicks lower bound, inclusive, of the randomized election timeout; at least
  *     {@code electionTicks}
  * @param maxElectionTicks upper bound, exclusive, of the randomized election timeout
- * @param heartbeatTicks between two heartbeats of a leader; less than {@code electionTicks}
+ * @param heartbeatTicks the number of ticks between two heartbeats of a leader; less than {@code
+ *     electionTicks}
  * @param applied the state machine's applied index
  * @param maxSizePerMessage bytes of entries in one append; one entry always fits
  * @param maxInflightMessages appends in flight to one peer

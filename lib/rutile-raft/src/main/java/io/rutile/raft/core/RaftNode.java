@@ -230,7 +230,7 @@ public final class RaftNode {
    * Appends entries that are known to be committed, and commits up to {@code commit}. A merge
    * source uses this to catch up from CommitMerge, since its group may no longer have a leader.
    *
-   * @param entries contiguous, and ending at {@code commit}; may be empty if the log has them
+   * @param entries contiguous entries that end at {@code commit}; may be empty if the log has them
    * @return false if there is a gap before them, or a snapshot is being restored
    * @throws io.rutile.raft.log.RaftInvariantException if they conflict with committed entries
    */

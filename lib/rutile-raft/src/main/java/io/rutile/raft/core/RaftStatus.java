@@ -10,7 +10,8 @@ import java.util.List;
  * @param persisted last index whose durability has been reported
  * @param leadTransferee target of a running leadership transfer, 0 for none
  * @param pendingConfIndex a conf change may be unapplied up to here; leaders only
- * @param progress of every peer in ascending id order; empty unless leader
+ * @param progress the progress of every peer in ascending ID order; empty unless this node is the
+ *     leader
  */
 public record RaftStatus(
     long id,

@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  * @param softState the new leader and role, null when unchanged
  * @param hardState the new term, vote and commit index, null when unchanged
  * @param readStates reads that were confirmed
- * @param entries to append to the log
+ * @param entries the entries to append to the log
  * @param snapshot replaces log and state machine, null when none; its index counts as applied only
  *     after {@code advanceApplied}
- * @param committedEntries to apply
+ * @param committedEntries the entries to apply
  * @param messages may be sent at once
- * @param persistedMessages to be sent only once this Ready is durable
+ * @param persistedMessages the messages to send only once this Ready is durable
  * @param mustSync whether there are entries, a snapshot, or a new term or vote
  * @param heartbeatRound number of the heartbeat round that {@link #messages()} starts, 0 for none.
  *     A driver that keeps leases by a real clock notes the time before it called {@code ready()};

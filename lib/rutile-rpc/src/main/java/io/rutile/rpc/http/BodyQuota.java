@@ -4,7 +4,7 @@ import io.rutile.base.memory.MemoryQuota;
 
 /**
  * Reserves memory for a request body before its handler parses it, and refuses the request when
- * there is none. Safe for use by any thread.
+ * there is none. Thread-safe.
  */
 public final class BodyQuota implements Router.Around {
   /** JSON parsed into maps and lists takes about this many times its text. */
@@ -18,7 +18,7 @@ public final class BodyQuota implements Router.Around {
   private final MemoryQuota quota;
 
   /**
-   * @param limitBytes for the parsed bodies of all requests in flight
+   * @param limitBytes the memory limit for the parsed bodies of all requests in flight
    */
   public BodyQuota(long limitBytes) {
     this.quota = new MemoryQuota(limitBytes);

@@ -8,8 +8,9 @@ import io.rutile.base.memory.MemoryQuota;
  * requests and responses do not count, so probes and ordinary commands work under any load.
  * Thread-safe.
  *
- * @param requests charged from their first byte until they are answered
- * @param responses charged until they are written to the socket
+ * @param requests the quota for requests, which are charged from their first byte until they are
+ *     answered
+ * @param responses the quota for responses, which are charged until they are written to the socket
  */
 record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
   static final int FREE_RESPONSE_BYTES = 16 << 10;

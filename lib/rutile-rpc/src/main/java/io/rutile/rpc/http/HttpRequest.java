@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * those with {@link #queryBytes} and {@link #pathBytesAfter}.
  *
  * @param method upper case
- * @param path decoded, without the query
+ * @param path the decoded path, without the query
  * @param pathParameters values of the route's {@code {name}} segments
  * @param query decoded parameters, each with its values in order
- * @param headers by lower-case name, including {@link #TARGET}
+ * @param headers the header values by lower-case name, including {@link #TARGET}
  */
 public record HttpRequest(
     String method,

@@ -12,7 +12,8 @@ import tools.jackson.core.JsonGenerator;
 /**
  * A response whose body is either in memory or streamed.
  *
- * @param headers excluding the framing headers, which are added when it is sent
+ * @param headers the headers, excluding the framing headers, which are added when the response is
+ *     sent
  * @param body empty when there is a {@code writer}
  */
 public record HttpResponse(

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Reads the requests of a stream one at a time, and only while the client reads its responses.
- * Without this, gRPC buffers responses without limit. Safe for use by any thread.
+ * Without this, gRPC buffers responses without limit. Thread-safe.
  */
 public final class PacedRequests {
   private final ServerCallStreamObserver<?> call;

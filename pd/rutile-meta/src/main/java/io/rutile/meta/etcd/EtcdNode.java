@@ -25,7 +25,7 @@ public final class EtcdNode {
   private final SpaceQuota quota;
 
   /**
-   * @param groupId reported as etcd's cluster ID, which differs from PD's
+   * @param groupId the ID reported as etcd's cluster ID, which differs from PD's
    */
   public EtcdNode(RaftMetaStore store, long memberId, long groupId, SpaceQuota quota) {
     this.store = store;

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
  * covers that memory until the response is sent, so without a limit it would grow with the number
  * of cores. The permits belong to the process, as the heap does.
  *
- * <p>Safe for use by any thread that may block. A scan must not start another scan, and must not
- * wait for its client.
+ * <p>Thread-safe, but call it only from threads that may block. A scan must not start another scan,
+ * and must not wait for its client.
  */
 public final class Scans {
   private static final Semaphore PERMITS = new Semaphore(2, true);

@@ -62,7 +62,7 @@ public final class LeaderSession implements AutoCloseable {
   /**
    * Loads the leader's state, blocking on the replicated store.
    *
-   * @param oracle already started for this term
+   * @param oracle the oracle, already started for this term
    */
   public LeaderSession(
       LeaderEnvironment environment,

@@ -58,7 +58,7 @@ public final class StoreProgress {
   /**
    * The progress of one store, or the average of several.
    *
-   * @param done from 0 to 1
+   * @param done the completed fraction, from 0 to 1
    * @param leftSeconds {@link Double#MAX_VALUE} while the speed is zero
    */
   public record Progress(Action action, double done, double mibPerSecond, double leftSeconds) {}
@@ -66,7 +66,7 @@ public final class StoreProgress {
   /**
    * An observation of a store that is gaining or losing data.
    *
-   * @param sizeMib its current size
+   * @param sizeMib the store's current size
    * @param shareMib the target size of a receiving store
    */
   record Observation(long storeId, Action action, double sizeMib, double shareMib) {}

@@ -8,7 +8,7 @@ public final class GoDuration {
   private GoDuration() {}
 
   /**
-   * @param duration not negative
+   * @param duration a non-negative duration
    */
   public static String text(Duration duration) {
     long nanos = duration.toNanos();

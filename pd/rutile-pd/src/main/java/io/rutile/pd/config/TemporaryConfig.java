@@ -14,7 +14,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Temporary (TTL) overrides of the {@code schedule} section. Bulk import tools set limits this way,
  * so that the limits are restored even if the tool crashes. Immutable.
  *
- * @param items by key within the section
+ * @param items the overrides, by key within the section
  */
 record TemporaryConfig(Map<String, Item> items) {
   static final TemporaryConfig NONE = new TemporaryConfig(Map.of());

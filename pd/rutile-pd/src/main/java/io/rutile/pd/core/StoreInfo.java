@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param damagedRegions the regions whose replicas it reported as corrupt
  * @param constraints null for a store that does not report them, such as TiKV
- * @param freeSpace its recent reports of free space
+ * @param freeSpace the store's recent reports of free space
  * @param lastHeartbeatNanos monotonic time of the last heartbeat; derived from the persisted
  *     metadata until the store sends one to this process
  * @param persistedNanos monotonic time at which the metadata was last persisted

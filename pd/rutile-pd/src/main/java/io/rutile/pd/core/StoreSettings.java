@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An administrator's settings for one store.
  *
- * @param leaderWeight its share of leaders, relative to other stores
- * @param regionWeight its share of data, relative to other stores
+ * @param leaderWeight the store's share of leaders, relative to other stores
+ * @param regionWeight the store's share of data, relative to other stores
  * @param addPeerPerMinute null for an automatic limit
  * @param removePeerPerMinute null for an automatic limit
  */

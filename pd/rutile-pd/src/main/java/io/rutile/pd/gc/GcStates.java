@@ -288,7 +288,7 @@ public final class GcStates {
   /**
    * A barrier or a running transaction that a safe point cannot pass.
    *
-   * @param blocker as PD's API describes it
+   * @param blocker the blocker as PD's API describes it
    */
   public record Hold(long ts, String blocker, String id) {}
 

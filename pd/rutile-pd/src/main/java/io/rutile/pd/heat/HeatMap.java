@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * @param kind the metric, as a rate per second
  * @param endMillis the end time of each column
  * @param startKeys the start key of each row
- * @param values by column, then by row
+ * @param values the traffic, indexed by column and then by row
  */
 public record HeatMap(
     Traffic kind, List<Long> endMillis, List<byte[]> startKeys, List<long[]> values) {

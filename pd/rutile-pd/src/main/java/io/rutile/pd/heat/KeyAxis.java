@@ -11,7 +11,7 @@ final class KeyAxis {
   private final byte[][] starts;
 
   /**
-   * @param starts in ascending order, beginning with the empty key
+   * @param starts the start keys in ascending order, beginning with the empty key
    */
   KeyAxis(List<byte[]> starts) {
     this.starts = starts.toArray(byte[][]::new);

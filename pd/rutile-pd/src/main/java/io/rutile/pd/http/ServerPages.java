@@ -45,7 +45,7 @@ public final class ServerPages {
   private final String scheme;
 
   /**
-   * @param scheme of the stores' status ports, which use TLS if PD does
+   * @param scheme the URL scheme of the stores' status ports, which use TLS if PD does
    */
   public ServerPages(LeaderRedirect client, MemberDirectory members, String scheme) {
     this.client = client;

@@ -16,7 +16,7 @@ import tools.jackson.databind.json.JsonMapper;
  * is treated as a typo, since ignoring it would change the meaning: for example, a rule would lose
  * its constraints.
  *
- * @param line counted from 1
+ * @param line the line number, counted from 1
  * @param meant the known field that it resembles, if any
  */
 public record UnknownField(int line, String name, @Nullable String meant) {

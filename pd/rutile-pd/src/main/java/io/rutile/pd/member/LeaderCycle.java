@@ -91,7 +91,8 @@ public final class LeaderCycle implements AutoCloseable {
 
   /**
    * @param lease whether this member holds the leader lease in a term
-   * @param random for the cluster ID and for scheduling; used by one thread at a time
+   * @param random the source of randomness for the cluster ID and for scheduling; used by one
+   *     thread at a time
    */
   public LeaderCycle(
       Clock clock,

@@ -32,7 +32,7 @@ final class RegionSurvey {
    * What the probes have found.
    *
    * @param lostStores stores whose replicas cannot help to commit a write
-   * @param leaderless by store, the regions whose replica there knows no leader
+   * @param leaderless for each store, the regions whose replica there knows no leader
    */
   record Outages(Set<Long> lostStores, Map<Long, Set<Long>> leaderless) {}
 

@@ -36,7 +36,7 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
    * when it sees a hole. The region from before the split cannot fill the hole, since it would
    * overlap the regions that have reported. The caller is a virtual thread.
    *
-   * @param ranges in key order, not overlapping
+   * @param ranges non-overlapping ranges, in key order
    * @param limit the most regions to return; 0 or less for all
    */
   static RegionScan run(Supplier<RegionImage> images, List<KeyRange> ranges, int limit) {

@@ -71,7 +71,7 @@ public final class TimestampOracle {
 
   /**
    * @param saveIntervalMillis the length of a window
-   * @param lease checked after each reservation
+   * @param lease the lease, which is checked after each reservation
    */
   public TimestampOracle(
       Clock clock,

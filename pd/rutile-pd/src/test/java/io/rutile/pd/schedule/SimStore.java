@@ -45,7 +45,7 @@ final class SimStore implements DiskSpace {
 
   private final PdSim sim;
 
-  /** By region, the replicas that have had traffic. */
+  /** Replicas that have had traffic, keyed by region ID. */
   private final Map<Long, RegionHandle> active = new HashMap<>();
 
   private final int startSeconds;

@@ -31,8 +31,8 @@ public final class BackupCoordinator {
 
   /**
    * @param backupTs 0 for raw data
-   * @param keys including the deletes of an incremental backup
-   * @param bytes of the files
+   * @param keys the number of keys, including the deletes of an incremental backup
+   * @param bytes the total size of the files
    * @param erasures range deletions and unsafe recoveries after {@code backupTs}. They erase
    *     history, so the backup may lack rows that existed at that time
    */

@@ -28,7 +28,7 @@ public record BackupSpec(
   /**
    * How the stores write the files.
    *
-   * @param bytesPerSecond for each store; 0 for no limit
+   * @param bytesPerSecond the rate limit for each store; 0 for no limit
    */
   public record FileOptions(CompressionType compression, CipherInfo cipher, long bytesPerSecond) {
     public FileOptions {

@@ -39,7 +39,7 @@ public interface ClusterClient {
   /**
    * Regions in key order, from the one that contains {@code start}.
    *
-   * @param end encoded like {@code start}; empty for no bound
+   * @param end the end key, encoded like {@code start}; empty for no bound
    */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 

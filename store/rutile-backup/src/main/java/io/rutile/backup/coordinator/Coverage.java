@@ -13,7 +13,8 @@ final class Coverage {
   private final TreeMap<byte[], KeyRange> missing = new TreeMap<>(Bytes.ORDER);
 
   /**
-   * @param spans disjoint; adjacent ones stay separate, so that no answer crosses their boundary
+   * @param spans disjoint ranges; adjacent ones stay separate, so that no answer crosses their
+   *     boundary
    */
   Coverage(List<KeyRange> spans) {
     spans.forEach(this::add);

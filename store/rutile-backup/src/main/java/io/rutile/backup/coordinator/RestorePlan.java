@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * The inputs of a restore, checked against each other. Building it reads only metadata.
  *
- * @param backups in the order in which they are restored
+ * @param backups the backups in the order in which they are restored
  */
 record RestorePlan(List<Backup> backups, Optional<LogPlan> log) {
   static RestorePlan of(RestoreSpec spec, StorageOpener storages) {

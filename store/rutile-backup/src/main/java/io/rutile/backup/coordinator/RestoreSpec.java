@@ -11,8 +11,8 @@ import java.util.OptionalLong;
  * What to restore.
  *
  * @param backups a full backup followed by its incremental backups, or raw backups of disjoint keys
- * @param cipher of the backups
- * @param log for point-in-time recovery
+ * @param cipher the cipher of the backups
+ * @param log the log backup for point-in-time recovery
  * @param concurrency how many files are restored at a time
  * @param readFiles whether to compare the SHA-256 of every backup file before the first write;
  *     otherwise only sizes are compared, and a corrupt file fails the restore halfway

@@ -54,7 +54,7 @@ public final class BackupEndpoint {
   /**
    * The endpoint's dependencies, all owned by the caller.
    *
-   * @param folder for temporary SST files; leftovers are deleted at construction
+   * @param folder the directory for temporary SST files; leftovers are deleted at construction
    * @param executor runs the export of one region, which blocks in the engine
    * @param memory the quota from which large values are reserved
    */

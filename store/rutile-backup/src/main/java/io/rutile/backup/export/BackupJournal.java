@@ -15,14 +15,14 @@ import java.util.function.Consumer;
 /**
  * This store's share of the latest backups, for the dashboard. A backup arrives as many requests,
  * which have its destination and timestamp in common. Only the client knows whether the backup as a
- * whole succeeded. Safe for use by any thread.
+ * whole succeeded. Thread-safe.
  */
 public final class BackupJournal {
   private static final int KEPT = 50;
   private static final int TEXT_CHARS = 500;
 
   /**
-   * @param destination without credentials
+   * @param destination the destination, without credentials
    * @param snapshotMillis physical time of the backup ts; 0 for RawKV
    * @param error the last error that the client does not simply retry, or empty
    */

@@ -22,7 +22,7 @@ record RegionPart(RegionStatus status, KeyRange range) {
   /**
    * Splits a range by region, in key order.
    *
-   * @param regions by start key
+   * @param regions the regions by start key
    */
   static List<RegionPart> of(NavigableMap<byte[], RegionStatus> regions, KeyRange wanted) {
     List<RegionPart> parts = new ArrayList<>();

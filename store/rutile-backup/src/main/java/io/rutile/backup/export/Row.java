@@ -6,14 +6,14 @@ import java.util.List;
 /**
  * One key of a backup.
  *
- * @param userKey as clients see it
- * @param userValue as clients see it; empty for a delete
+ * @param userKey the key as clients see it
+ * @param userValue the value as clients see it; empty for a delete
  * @param entries what is written to the files: for a transactional key, its write record and any
  *     long value
  */
 record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
   /**
-   * @param key without the engine's data prefix
+   * @param key the key without the engine's data prefix
    */
   record Entry(Cf cf, byte[] key, byte[] value) {}
 

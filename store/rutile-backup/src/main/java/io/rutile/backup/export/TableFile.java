@@ -62,7 +62,7 @@ final class TableFile implements AutoCloseable {
   /**
    * Uploads the finished file.
    *
-   * @param name without the CF and the extension
+   * @param name the file name without the CF and the extension
    */
   File save(String name) throws IOException {
     byte[] iv = new byte[FileCipher.IV_BYTES];

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A fair, resizable semaphore whose waits go through the {@link Clock}, so that a simulation can
- * run its users. Safe for use by any thread.
+ * run its users. Thread-safe.
  */
 public final class ConcurrencyLimit {
   private final Clock clock;

@@ -7,7 +7,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Requests for a flush and subscribers to flushes; both outlive tasks. Safe for any thread. */
+/** Requests for a flush and subscribers to flushes; both outlive tasks. Thread-safe. */
 final class FlushSignals {
   private final List<Consumer<List<FlushEvent>>> subscribers = new CopyOnWriteArrayList<>();
   private @Nullable CompletableFuture<String> request;

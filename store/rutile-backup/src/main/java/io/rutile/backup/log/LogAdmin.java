@@ -35,7 +35,7 @@ public final class LogAdmin {
    * Starts a log backup of all keys. The service safe point is set before the task is created, so
    * GC cannot overtake a slow first flush.
    *
-   * @param cipher without a key, the log is not encrypted
+   * @param cipher the cipher; if it has no key, the log is not encrypted
    * @return the timestamp after which changes are logged
    */
   public long start(long clusterId, StorageBackend backend, CipherInfo cipher) {

@@ -186,7 +186,7 @@ public final class LogArchive {
    * Streams the events of a file, once it has passed its checksums. The same change may be in
    * several files.
    *
-   * @param key of the log, if it is encrypted
+   * @param key the encryption key of the log, if the log is encrypted
    */
   public void read(LogFile file, CipherInfo key, Consumer<LogEvent> visitor) {
     ApplyRequest keys = ApplyRequest.newBuilder().setCipherInfo(key).build();

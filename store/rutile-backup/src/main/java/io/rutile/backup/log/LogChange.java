@@ -11,7 +11,7 @@ import io.rutile.txn.record.WriteType;
  * A commit record, or the long value that a commit record refers to.
  *
  * @param cf write or default
- * @param key encoded, with its timestamp
+ * @param key the encoded key, with its timestamp
  */
 record LogChange(Cf cf, byte[] key, byte[] value) {
   private static final long OVERHEAD_BYTES = 64;

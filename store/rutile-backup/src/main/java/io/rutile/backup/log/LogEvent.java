@@ -11,7 +11,7 @@ import java.util.function.Consumer;
  * One change in a data file. In the file, the key and the value are each preceded by their length
  * as four little-endian bytes.
  *
- * @param key encoded, with its timestamp, without the engine's data prefix
+ * @param key the encoded key, with its timestamp and without the engine's data prefix
  */
 public record LogEvent(byte[] key, byte[] value) {
   private static final String CODE = "KV:BackupStream:Corrupted";

@@ -72,7 +72,7 @@ final class LogFlush {
   }
 
   /**
-   * @param regions at least one
+   * @param regions the regions to flush; must not be empty
    */
   void write(List<RegionLog.Taken> regions) {
     checkpoint = regions.stream().mapToLong(RegionLog.Taken::reached).min().orElseThrow();

@@ -51,7 +51,7 @@ final class LogLayout {
 
   /**
    * @param meta whether the object holds schema keys
-   * @param index its position among the objects of the flush
+   * @param index the object's position among the objects of the flush
    */
   static String dataObject(
       long storeId, long flushTs, int index, boolean meta, long minTs, long maxTs) {

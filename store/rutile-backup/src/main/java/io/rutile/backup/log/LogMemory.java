@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 /**
  * Accounts for the memory of changes from the time they are buffered until they are in external
  * storage. At the limit, a flush starts and scans wait. Applied writes cannot wait, so they may use
- * up to twice the limit while that flush is in flight. Safe for use by any thread.
+ * up to twice the limit while that flush is in flight. Thread-safe.
  */
 final class LogMemory {
   private static final int OVERDRAFT = 2;

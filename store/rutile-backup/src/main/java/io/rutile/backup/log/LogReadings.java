@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A store's log backup metrics, under TiKV's names. Safe for use by any thread. */
+/** A store's log backup metrics, under TiKV's names. Thread-safe. */
 final class LogReadings implements Readings {
   private static final String PREFIX = "tikv_log_backup_";
 

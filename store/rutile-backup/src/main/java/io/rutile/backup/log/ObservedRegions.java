@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The regions of a task that this store leads. Leadership and range changes must arrive one at a
- * time; all other methods are safe for use by any thread.
+ * time; all other methods are thread-safe.
  */
 final class ObservedRegions {
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);

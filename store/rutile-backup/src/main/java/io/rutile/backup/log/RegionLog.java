@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * in any order. So its commits schedule a {@link Rescan}, which reads the final values and holds
  * back the checkpoint until it is done. The log thus has one value for each key and start ts.
  *
- * <p>Safe for use by any thread.
+ * <p>Thread-safe.
  */
 final class RegionLog {
   private final LogMemory memory;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The part of PD's key-value store in which log backup keeps its metadata. A key has one character
- * per byte. Reads and commits are linearizable. Blocks. Safe for use by any thread.
+ * per byte. Reads and commits are linearizable. Blocks. Thread-safe.
  */
 public interface TaskBoard {
   /** All pairs under a prefix, as of one revision. */

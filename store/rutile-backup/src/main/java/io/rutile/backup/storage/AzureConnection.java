@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The SDK client of one container. It signs with the request's SAS, or else with an account key, or
  * else with this machine's {@link AzureIdentity}. SDK exceptions may quote credentials, so they
- * never leave this class, not even as a cause. Safe for use by any thread.
+ * never leave this class, not even as a cause. Thread-safe.
  */
 final class AzureConnection {
   /** Has every feature used here. The SDK's default is too new for some regions and emulators. */

@@ -20,7 +20,7 @@ import reactor.core.publisher.Mono;
 /**
  * This machine's Microsoft Entra identity: the service principal or the workload identity that the
  * environment describes, or else its managed identity. Unlike the SDK's default chain, it never
- * runs a developer's tools. Safe for use by any thread.
+ * runs a developer's tools. Thread-safe.
  */
 final class AzureIdentity implements TokenCredential {
   /**

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends requests to the JSON API of GCS, and repeats those that fail for a transient reason. The
  * library's exceptions may quote credentials, so they never leave this class, not even as a cause.
- * Safe for use by any thread.
+ * Thread-safe.
  */
 final class GcsConnection {
   private static final int CONNECT_TIMEOUT_MILLIS = 10_000;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * The access tokens for a GCS bucket. They come from the credentials in the request, or else from
  * this machine's application default credentials, which include GKE's workload identity. The
  * machine's tokens are never sent in clear text: without credentials in the request, an {@code
- * http} endpoint is used anonymously. Safe for use by any thread.
+ * http} endpoint is used anonymously. Thread-safe.
  */
 final class GcsCredentials {
   private static final String SCOPE = "https://www.googleapis.com/auth/cloud-platform";

@@ -25,7 +25,7 @@ import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.StsClientBuilder;
 
 /**
- * The SDK client of one bucket. Safe for use by any thread.
+ * The SDK client of one bucket. Thread-safe.
  *
  * <p>Requests are signed for the configured region, or else {@code us-east-1}, until the server
  * rejects one and reveals the bucket's region. SDK exceptions may quote credentials, so they never

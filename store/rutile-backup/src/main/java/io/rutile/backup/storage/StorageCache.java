@@ -10,8 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Shares object store clients between requests. A restore sends one request per file, and a new
- * client for each would fetch a new access token, or repeat S3's region lookup. Safe for use by any
- * thread.
+ * client for each would fetch a new access token, or repeat S3's region lookup. Thread-safe.
  */
 public final class StorageCache implements StorageOpener {
   private static final int CLIENTS_MAX = 16;

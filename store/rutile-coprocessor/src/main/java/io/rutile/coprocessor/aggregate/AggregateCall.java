@@ -19,7 +19,7 @@ import java.util.List;
  * or real for SUM, integer for BIT_AND.
  *
  * @param results the types of its output columns; AVG outputs a count and a sum
- * @param states its per-group state
+ * @param states the function's per-group state
  */
 public record AggregateCall(Expression argument, List<FieldType> results, Aggregate states) {
   private static final int BINARY = 63;

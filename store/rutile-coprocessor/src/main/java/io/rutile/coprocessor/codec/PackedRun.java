@@ -30,7 +30,7 @@ public final class PackedRun {
   /**
    * Opens the rows [first, end).
    *
-   * @param common their shape
+   * @param common the shape that the rows share
    * @param addresses the addresses of the rows
    */
   public void open(PackedRow.Shape common, long[] addresses, int[] sizes, int first, int end) {

@@ -14,7 +14,7 @@ import java.util.List;
 /**
  * The state shared by the executors of one request. Owned by the thread that runs the request.
  *
- * @param context for evaluating expressions
+ * @param context the context for evaluating expressions
  * @param clock times the executors
  * @param page the approximate maximum number of rows in the response; 0 for no limit
  * @param paged whether the client continues a response that ends early

@@ -5,7 +5,7 @@ import io.rutile.proto.tipb.Expr;
 import java.util.List;
 
 /**
- * Aggregates all rows, or groups whose rows arrive in any order. Empty input yields no row, even
+ * Hash aggregation over unsorted input, with or without GROUP BY. Empty input yields no row, even
  * without GROUP BY: this is the partial stage, and the final stage supplies that row.
  */
 final class HashAggregation extends Aggregation {

@@ -37,9 +37,9 @@ public final class Query {
   /**
    * The limits at which a response ends early, for another request to continue. 0 means no limit.
    *
-   * @param rows returned
-   * @param bytes scanned
-   * @param keys scanned
+   * @param rows the limit on rows returned
+   * @param bytes the limit on bytes scanned
+   * @param keys the limit on keys scanned
    */
   public record Page(long rows, long bytes, long keys) {
     public static final Page ALL = new Page(0, 0, 0);

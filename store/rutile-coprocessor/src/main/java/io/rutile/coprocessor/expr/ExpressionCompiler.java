@@ -26,7 +26,8 @@ public final class ExpressionCompiler {
   }
 
   /**
-   * @param context for constants: a TIMESTAMP is read in the request's time zone
+   * @param context the context for evaluating constants: a TIMESTAMP is read in the request's time
+   *     zone
    * @param schema types of the columns that the expression may refer to
    */
   public Expression compile(EvalContext context, Expr tree, List<FieldType> schema) {

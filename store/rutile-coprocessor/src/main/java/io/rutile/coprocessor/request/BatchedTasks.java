@@ -17,8 +17,7 @@ import java.util.function.Function;
  * A request with tasks for other regions of this store, which all share one response.
  *
  * <p>Results count against the memory quota while they wait for the others. A task whose result
- * does not fit gets a region error, and TiDB then sends it as a request of its own. Safe for use by
- * any thread.
+ * does not fit gets a region error, and TiDB then sends it as a request of its own. Thread-safe.
  */
 final class BatchedTasks {
   /** The results of one request's tasks may hold at most the quota divided by this. */

@@ -66,7 +66,7 @@ public final class Coprocessor {
           int recursionLimit) {}
 
   /**
-   * @param randoms for sampling in ANALYZE
+   * @param randoms the source of randomness for sampling in ANALYZE
    */
   public Coprocessor(TxnStorage storage, Clock clock, Randoms randoms, Settings settings) {
     this.storage = storage;

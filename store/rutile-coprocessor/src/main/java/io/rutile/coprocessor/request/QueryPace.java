@@ -28,7 +28,7 @@ final class QueryPace implements Checkpoint {
   private long nextYieldNanos;
 
   /**
-   * @param deadlineNanos by the monotonic clock
+   * @param deadlineNanos the deadline on the monotonic clock
    */
   QueryPace(Clock clock, long deadlineNanos) {
     this(clock, deadlineNanos, Thread::yield);

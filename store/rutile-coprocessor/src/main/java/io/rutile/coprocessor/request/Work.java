@@ -7,7 +7,7 @@ import io.rutile.proto.coprocessor.Response;
 /**
  * The work that one type of request does on its region's rows.
  *
- * @param tag its label in metrics
+ * @param tag the request type's label in metrics
  * @param runsInFlashback whether it is served during a flashback
  * @param isShort whether it may try to run on the calling thread
  */

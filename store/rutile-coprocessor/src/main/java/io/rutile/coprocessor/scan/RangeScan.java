@@ -30,7 +30,7 @@ public final class RangeScan {
   private byte[] reached = {};
 
   /**
-   * @param ranges in key order
+   * @param ranges the ranges to scan, in key order
    * @param backward whether to scan in reverse
    * @param oneLength whether every key that has a range's start as its prefix is as long as that
    *     start

@@ -43,7 +43,7 @@ final class TableColumns {
   @FunctionalInterface
   interface Batches {
     /**
-     * @param columns overwritten by the next batch
+     * @param columns the columns, which are overwritten by the next batch
      */
     void add(DatumColumn[] columns, int rows);
   }

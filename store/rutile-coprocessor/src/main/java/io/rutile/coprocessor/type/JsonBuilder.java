@@ -49,7 +49,7 @@ public final class JsonBuilder {
   /**
    * Builds an object.
    *
-   * @param members keyed by UTF-8, in unsigned byte order
+   * @param members the members, keyed by UTF-8, in unsigned byte order
    */
   public static Json object(SortedMap<byte[], Json> members) {
     int entry = Json.KEY_ENTRY_BYTES + Json.VALUE_ENTRY_BYTES;

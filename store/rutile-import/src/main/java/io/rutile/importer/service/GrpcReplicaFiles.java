@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@link ReplicaFiles} over the {@code Upload} RPC. A store rejects an upload of a file that it
- * already has, so an empty upload with a wrong checksum serves as a probe for the file. Safe for
- * use by any thread.
+ * already has, so an empty upload with a wrong checksum serves as a probe for the file.
+ * Thread-safe.
  */
 final class GrpcReplicaFiles implements ReplicaFiles {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcReplicaFiles.class);

@@ -11,7 +11,7 @@ import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.rpc.server.ServiceMethods;
 
-/** Times the calls of the import service, under TiKV's names. Safe for use by any thread. */
+/** Times the calls of the import service, under TiKV's names. Thread-safe. */
 final class ImportMetrics implements ServerInterceptor {
   private final Histogram durations;
   private final Clock clock;

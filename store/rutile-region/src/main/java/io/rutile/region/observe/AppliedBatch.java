@@ -8,7 +8,8 @@ import java.util.List;
 /**
  * One applied entry of a region with the changes it made, in order.
  *
- * @param onePc written by a one-phase commit: committed rows come without a lock before them
+ * @param onePc whether the entry was written by a one-phase commit: committed rows come without a
+ *     lock before them
  * @param before the old values that the writers knew, in the order of the changes; empty unless
  *     this store proposed the entry
  */

@@ -60,7 +60,8 @@ final class Backend {
   private volatile boolean up = true;
 
   /**
-   * @param connectionsMax beyond this many, clients have to share connections
+   * @param connectionsMax the maximum number of connections; beyond it, clients have to share
+   *     connections
    * @param onSuspected runs when a call fails as if the server had stopped, moved or stepped down
    */
   Backend(

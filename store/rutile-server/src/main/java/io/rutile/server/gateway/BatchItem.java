@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One request of a {@code BatchCommands} frame, and the encoding of frames.
  *
- * @param command its field number, which is also that of its response
+ * @param command the request's field number, which is also that of its response
  * @param storeId 0 if it names no store
  * @param stub the placeholder for an oversized request, otherwise null
  */

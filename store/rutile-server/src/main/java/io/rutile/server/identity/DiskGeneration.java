@@ -44,8 +44,8 @@ public final class DiskGeneration {
   /**
    * One run of a store.
    *
-   * @param incarnation random, and different after every restart
-   * @param place its address and data directory
+   * @param incarnation a random number that differs after every restart
+   * @param place the store's address and data directory
    */
   public record Run(long storeId, long incarnation, String place) {}
 

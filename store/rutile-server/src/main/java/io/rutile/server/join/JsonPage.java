@@ -21,7 +21,7 @@ public final class JsonPage {
   private JsonPage() {}
 
   /**
-   * @param address with or without a scheme
+   * @param address the server's address, with or without a scheme
    * @param tls the client identity, or null without TLS
    * @throws IOException if the request fails
    */

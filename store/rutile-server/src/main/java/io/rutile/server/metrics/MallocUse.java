@@ -15,7 +15,7 @@ import java.util.Optional;
 /**
  * Statistics of the C allocator, available from glibc 2.33 on.
  *
- * @param usedBytes allocated: for memtables, caches, buffers and the JVM itself
+ * @param usedBytes the bytes allocated for memtables, caches, buffers and the JVM itself
  * @param freeBytes free in the arenas; only the pages that were touched are resident
  */
 @SuppressWarnings("restricted") // One call into the C library.

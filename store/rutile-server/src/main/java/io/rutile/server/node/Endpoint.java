@@ -5,7 +5,7 @@ import io.rutile.base.config.WildcardHost;
 /**
  * An address to listen on.
  *
- * @param host without IPv6 brackets
+ * @param host the host, without IPv6 brackets
  * @param port 0 picks a free one
  * @param advertised the advertised {@code host:port}, where port 0 means the bound port; empty to
  *     advertise the listen address

@@ -84,7 +84,7 @@ final class FileDiskSpace implements DiskSpace {
   /**
    * Refreshes the usage every second.
    *
-   * @param timers whose thread may block on the disk
+   * @param timers timers whose thread may block on the disk
    */
   void refreshPeriodically(Timers timers) {
     timers.after(REFRESH_NANOS, () -> refresh(timers));

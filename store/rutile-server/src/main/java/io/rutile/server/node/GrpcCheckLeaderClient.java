@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** {@link CheckLeaderClient} over gRPC. Safe for use by any thread. */
+/** {@link CheckLeaderClient} over gRPC. Thread-safe. */
 final class GrpcCheckLeaderClient implements CheckLeaderClient {
   private static final long TIMEOUT_SECONDS = 5;
 

@@ -48,8 +48,8 @@ final class AdvanceRound {
   private boolean over;
 
   /**
-   * @param timestamp fetched from the TSO before the regions were collected, and lowered to the
-   *     oldest memory lock
+   * @param timestamp a timestamp fetched from the TSO before the regions were collected, and
+   *     lowered to the oldest memory lock
    * @param onResolved receives each resolved region and its resolved ts
    * @param done runs once, when the round ends
    */

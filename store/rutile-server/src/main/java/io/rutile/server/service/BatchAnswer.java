@@ -13,7 +13,7 @@ import java.util.List;
  * A BatchCommandsResponse, ready to be encoded. Responses are written directly, without allocating
  * the {@link Response} wrapper of each item. Immutable.
  *
- * @param size of the encoded message
+ * @param size the size of the encoded message
  */
 record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
   /** The field number for responses that are already wrapped as items. */
@@ -60,7 +60,7 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     /**
      * Adds one response for each ID.
      *
-     * @param field their field number in {@link Response}, or {@link #ITEMS}
+     * @param field the responses' field number in {@link Response}, or {@link #ITEMS}
      */
     void add(long[] ids, int field, List<? extends MessageLite> answers) {
       Part part = new Part(field, answers);

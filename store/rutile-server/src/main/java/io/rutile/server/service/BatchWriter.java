@@ -49,9 +49,9 @@ final class BatchWriter {
   /**
    * Responses that completed together, at most {@link #FRAME_ITEMS_MAX}.
    *
-   * @param field their field number in an item, or {@link BatchAnswer#ITEMS}
+   * @param field the responses' field number in an item, or {@link BatchAnswer#ITEMS}
    * @param health whether their frame must carry health feedback
-   * @param bytes their memory size
+   * @param bytes the responses' size in memory
    */
   private record Answers(
       long[] ids, int field, List<? extends MessageLite> responses, boolean health, long bytes) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a call's events, in order, until an interceptor has decided asynchronously who handles it.
- * No message arrives before the handler requests one, so only a few events can queue up. Safe for
- * use by any thread.
+ * No message arrives before the handler requests one, so only a few events can queue up.
+ * Thread-safe.
  */
 final class DeferredListener<Q> extends ServerCall.Listener<Q> {
   // Guarded by this.

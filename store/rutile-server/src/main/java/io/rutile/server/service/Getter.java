@@ -11,7 +11,7 @@ final class Getter<T> {
   private final MethodHandle handle;
 
   /**
-   * @param name of the field in camel case, as in its getter
+   * @param name the field's name in camel case, as in its getter
    */
   Getter(Class<?> message, String name, Class<? extends T> type) {
     try {

@@ -19,8 +19,7 @@ import java.util.function.Supplier;
 
 /**
  * Runs range deletions and records them as gaps. They leave no commit record, so backups and
- * watches have to be notified; otherwise a restore would bring the deleted keys back. Safe for use
- * by any thread.
+ * watches have to be notified; otherwise a restore would bring the deleted keys back. Thread-safe.
  */
 public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Counts and times requests under TiKV's names. Safe for use by any thread. */
+/** Counts and times requests under TiKV's names. Thread-safe. */
 final class RpcMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00005, 2, 22);
   private static final double[] GETS = {1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 64};

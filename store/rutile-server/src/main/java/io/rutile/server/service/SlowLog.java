@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Logs requests that took longer than {@code slow-log-threshold}, or {@code
  * server.end-point-slow-log-threshold} for queries, and keeps the latest for the dashboard. A store
- * in trouble has thousands of them, so a few per second are recorded and the rest are counted. Safe
- * for use by any thread.
+ * in trouble has thousands of them, so a few per second are recorded and the rest are counted.
+ * Thread-safe.
  */
 public final class SlowLog {
   /** A separate logger, so that its lines can go to a separate file. */

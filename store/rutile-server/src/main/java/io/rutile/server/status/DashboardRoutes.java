@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's own dashboard and its JSON. PD fetches the same JSON for the cluster's dashboard. Safe
- * for use by any thread.
+ * A store's own dashboard and its JSON. PD fetches the same JSON for the cluster's dashboard.
+ * Thread-safe.
  */
 public final class DashboardRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";

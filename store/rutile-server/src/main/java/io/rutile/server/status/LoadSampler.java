@@ -14,7 +14,7 @@ import java.util.Map;
 
 /**
  * Reads this store's load from its existing metrics, for PD and for the store's own charts. The
- * dashboard adds no counters of its own. Safe for use by any thread.
+ * dashboard adds no counters of its own. Thread-safe.
  */
 public final class LoadSampler {
   private static final String DURATIONS = "tikv_grpc_msg_duration_seconds";

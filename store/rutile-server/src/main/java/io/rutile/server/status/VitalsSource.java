@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Collects a serving store's {@link Vitals}. Safe for use by any thread. */
+/** Collects a serving store's {@link Vitals}. Thread-safe. */
 public final class VitalsSource implements Supplier<Vitals> {
   /** A region counts as leaderless after two scans, so an ordinary election is never reported. */
   private static final long SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);

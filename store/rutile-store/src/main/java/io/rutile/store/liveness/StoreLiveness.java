@@ -55,7 +55,7 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
-   * @param incarnation random, and different after every restart
+   * @param incarnation a random number that differs after every restart
    * @param timeout zero when the store does not take part
    * @param maxTimeout the limit of {@link Patience}
    * @param notice how long a follower still withholds its vote after {@link #doubt}

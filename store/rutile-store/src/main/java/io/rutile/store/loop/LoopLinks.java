@@ -12,7 +12,7 @@ import java.util.function.IntConsumer;
 /**
  * The mailboxes that a store loop writes to. Regions are spread over loops and apply workers by ID.
  *
- * @param transport to other stores
+ * @param transport the transport to other stores
  * @param compactLog drops log entries after a sync of the engine
  * @param onTick runs after each tick, with the loop's index
  */

@@ -28,7 +28,7 @@ public final class BlockingPdCalls {
   /**
    * Waits for the response.
    *
-   * @param call repeated while PD is unavailable
+   * @param call the call, which is repeated while PD is unavailable
    * @throws RutileException if PD rejects the call, or the store closes
    */
   public <T> T await(Supplier<CompletionStage<T>> call) {

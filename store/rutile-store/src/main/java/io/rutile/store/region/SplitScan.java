@@ -32,7 +32,8 @@ public final class SplitScan {
   /**
    * The result of a split check.
    *
-   * @param splitKeys ascending, strictly inside the region; empty if it need not split
+   * @param splitKeys the split keys, ascending and strictly inside the region; empty if the region
+   *     need not split
    * @param bucketKeys the bounds between its buckets, likewise; empty if it has only one, or
    *     buckets are disabled
    */

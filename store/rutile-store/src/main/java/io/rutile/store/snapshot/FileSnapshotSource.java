@@ -27,7 +27,7 @@ public final class FileSnapshotSource implements SnapshotSource {
   private @Nullable InputStream open;
 
   /**
-   * @param engine of the kind that wrote the files
+   * @param engine an engine of the kind that wrote the files
    * @param onRead receives the size of each chunk
    */
   public FileSnapshotSource(

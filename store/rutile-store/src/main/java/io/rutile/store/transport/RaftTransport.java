@@ -13,7 +13,7 @@ public interface RaftTransport extends AutoCloseable {
    * is down or its queue is out of memory.
    *
    * @param loop the index of the store loop; order is kept only within a loop
-   * @param messages not retained, so the caller may reuse the list
+   * @param messages the messages; the list is not retained, so the caller may reuse it
    * @return how many messages were accepted, counted from the first; the rest were dropped
    */
   int send(int loop, long storeId, List<RaftMessage> messages);

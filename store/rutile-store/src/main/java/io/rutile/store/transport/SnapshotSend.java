@@ -35,7 +35,7 @@ final class SnapshotSend {
   private final Timers timers;
 
   /**
-   * @param rate shared by all snapshots that this store sends
+   * @param rate the rate limiter shared by all snapshots that this store sends
    */
   SnapshotSend(StoreLink link, RateLimiter rate, Timers timers) {
     this.link = link;

@@ -38,8 +38,8 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private boolean toTikv;
 
   /**
-   * @param quota shared by the queues of all links; a queue may grow until it is as large as the
-   *     unused quota
+   * @param quota the memory quota shared by the queues of all links; a queue may grow until it is
+   *     as large as the unused quota
    * @param frameMessagesMax the maximum number of messages per frame
    * @param unreachable receives the store's ID once per outage
    */

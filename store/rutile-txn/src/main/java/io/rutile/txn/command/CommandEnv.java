@@ -13,7 +13,7 @@ import io.rutile.txn.mvcc.ReadStatistics;
  * @param txnStatus recently finished transactions
  * @param noteBefore whether to record the old values of changed keys
  * @param statistics read statistics, which the command adds to
- * @param memory for changes that can be much larger than the request
+ * @param memory the memory account for changes that can be much larger than the request
  */
 public record CommandEnv(
     RegionSnapshot snapshot,

@@ -79,7 +79,7 @@ public final class Commit extends Command<CommitResponse> {
     return refused;
   }
 
-  /** The key's versions, or null when they are too many to attach to an error. */
+  /** Returns the key's MVCC records, or null if they are too large to attach to an error. */
   private static @Nullable MvccInfo debugInfo(CommandEnv env, byte[] key) {
     RequestMemory memory = new RequestMemory(new MemoryQuota(DEBUG_INFO_BYTES));
     try {

@@ -26,8 +26,8 @@ final class WaitForGraph {
   /**
    * A wait that would close a cycle.
    *
-   * @param keyHash of the key that the rejected transaction holds, and that the last transaction in
-   *     the chain waits for
+   * @param keyHash the hash of the key that the rejected transaction holds, and that the last
+   *     transaction in the chain waits for
    * @param chain the waits from the lock holder back to the rejected transaction
    */
   record Cycle(long keyHash, List<WaitForEntry> chain) {}

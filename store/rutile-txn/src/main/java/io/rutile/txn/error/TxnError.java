@@ -51,9 +51,9 @@ public sealed interface TxnError {
   /**
    * A write conflict.
    *
-   * @param startTs of the failed transaction
-   * @param conflictStartTs of the conflicting transaction
-   * @param conflictCommitTs of the conflicting transaction, 0 if it rolled back
+   * @param startTs the start_ts of the failed transaction
+   * @param conflictStartTs the start_ts of the conflicting transaction
+   * @param conflictCommitTs the commit_ts of the conflicting transaction; 0 if it rolled back
    */
   record Conflict(
       long startTs,

@@ -26,7 +26,7 @@ public interface GarbageSweep {
    * One batch.
    *
    * @param modifies the deletions, which may be applied in one write
-   * @param bytes their size
+   * @param bytes the size of {@code modifies}
    * @param next where the next batch starts; null if the region is done
    * @param scanned records scanned
    * @param removed records removed

@@ -110,7 +110,7 @@ public final class BackgroundQuota {
   }
 
   /**
-   * @param percent of the machine that background work may use, 0 for the maximum
+   * @param percent the percentage of the machine that background work may use; 0 for the maximum
    */
   synchronized void setLimit(long percent) {
     double share = percent <= 0 ? 1 : percent / PERCENT;

@@ -30,8 +30,8 @@ public final class ResourceGroups {
   /**
    * The scheduling settings of a group.
    *
-   * @param rank its priority, from 1 (lowest) to 16
-   * @param jobs its background job types
+   * @param rank the group's priority, from 1 (lowest) to 16
+   * @param jobs the group's background job types
    */
   private record Group(long rank, Set<String> jobs) {
     static final Group NONE = new Group(MEDIUM, Set.of());

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** The {@link LockTable} of each region that this store leads. Safe for use by any thread. */
+/** The {@link LockTable} of each region that this store leads. Thread-safe. */
 public final class LockTables {
   /**
    * How long a closed table is kept. It must outlast the commands in flight, which would otherwise

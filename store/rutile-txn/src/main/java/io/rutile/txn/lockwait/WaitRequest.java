@@ -8,10 +8,10 @@ import io.rutile.txn.error.TxnError;
  * A pessimistic lock request in a wait queue.
  *
  * @param rawKey the contended key
- * @param startTs of the waiting transaction
- * @param forUpdateTs of its statement
- * @param primary its primary key
- * @param firstLock the transaction holds no lock yet, so it cannot be part of a cycle
+ * @param startTs the waiting transaction's start_ts
+ * @param forUpdateTs the statement's for_update_ts
+ * @param primary the transaction's primary key
+ * @param firstLock whether the transaction holds no lock yet, so it cannot be part of a cycle
  * @param shared whether it wants a shared lock
  * @param resumable whether it is processed again when the lock is free, rather than failed with a
  *     write conflict

@@ -46,7 +46,8 @@ public final class MvccInfos {
    * Visits, in order, each key in an engine's [start, end) that has any MVCC record. Keys have no
    * timestamp, and in-memory locks are not included.
    *
-   * @param memory reserved for each key in turn; the visitor releases it
+   * @param memory the account in which memory is reserved for each key in turn; the visitor
+   *     releases it
    * @param visitor returns whether to continue
    */
   public static void scan(

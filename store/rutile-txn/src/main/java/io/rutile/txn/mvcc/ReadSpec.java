@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The parameters of a transactional read.
  *
- * @param readTs its timestamp, {@code TimeStamp.MAX} for the newest
+ * @param readTs the read timestamp; {@code TimeStamp.MAX} reads the newest version
  * @param isolation how it treats locks
  * @param resolvedLocks start_ts of transactions whose locks it may ignore
  * @param committedLocks start_ts of transactions that are known to be committed at or below {@code

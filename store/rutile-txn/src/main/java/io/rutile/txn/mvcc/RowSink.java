@@ -17,7 +17,7 @@ public interface RowSink {
    * Adds a row.
    *
    * @param key a user key: not encoded, and without a timestamp
-   * @param timestamp its commit_ts; 0 if unknown
+   * @param timestamp the row's commit_ts; 0 if unknown
    */
   void add(byte[] key, byte[] value, long timestamp);
 

@@ -64,7 +64,7 @@ public final class RawCollector implements GcJob {
   /**
    * A region that this store leads.
    *
-   * @param context its request context
+   * @param context the region's request context
    * @param start encoded start key
    * @param end encoded end key, empty for unbounded
    * @param dataIndex the version of its data
@@ -79,7 +79,7 @@ public final class RawCollector implements GcJob {
    * The result of a region's last complete sweep.
    *
    * @param unchangedIndex the applied index at which it was accurate, -1 for none
-   * @param dueAt as in {@link GarbageSweep.Batch}
+   * @param dueAt the same as in {@link GarbageSweep.Batch}
    */
   private record Mark(long safePoint, long unchangedIndex, long dueAt) {}
 

@@ -35,7 +35,7 @@ public final class RawExpiry implements GcJob {
   /**
    * @param barriers for each GC scope, the newest timestamp that no barrier protects
    * @param resolved a recent timestamp at or below which this store will write no raw version
-   * @param maxPause between two passes
+   * @param maxPause the longest pause between two passes
    */
   public record Limits(
       SafePoints.Source barriers,

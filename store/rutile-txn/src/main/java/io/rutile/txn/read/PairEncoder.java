@@ -38,7 +38,7 @@ public final class PairEncoder implements PairSink {
 
   /**
    * @param field the field number of the response's pairs, at most 15
-   * @param memory charged for each chunk
+   * @param memory the account charged for each chunk
    */
   public PairEncoder(int field, RequestMemory memory) {
     this.field = field;

@@ -49,7 +49,7 @@ public interface Read<R> {
   /**
    * Reads and builds the response. The caller closes the snapshot.
    *
-   * @param memory charged for the response's contents
+   * @param memory the account charged for the response's contents
    */
   R read(RequestSnapshot snapshot, RequestMemory memory);
 

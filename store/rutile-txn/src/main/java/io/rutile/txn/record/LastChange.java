@@ -39,7 +39,7 @@ public sealed interface LastChange {
   /**
    * The newest Put or Delete below.
    *
-   * @param timestamp its commit_ts
+   * @param timestamp the commit_ts of that Put or Delete
    * @param versions number of versions from the record that carries this to that one, at least 1
    */
   record Exist(long timestamp, long versions) implements LastChange {

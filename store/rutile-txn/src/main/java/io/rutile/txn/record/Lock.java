@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param type what it becomes at commit
  * @param primary raw (not encoded) primary key of the transaction
  * @param startTs the transaction's start_ts, which identifies it
- * @param ttl in milliseconds, counted from the physical part of {@code startTs}
+ * @param ttl the TTL in milliseconds, counted from the physical part of {@code startTs}
  * @param shortValue the value of a Put of at most {@link #SHORT_VALUE_MAX} bytes, which is then not
  *     stored in the default CF
  * @param forUpdateTs non-zero if the transaction is pessimistic

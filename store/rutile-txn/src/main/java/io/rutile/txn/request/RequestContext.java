@@ -9,8 +9,8 @@ import io.rutile.txn.groups.TaskPriority;
  * A request as the store schedules it. Created by a {@link Dispatcher}, and kept until the
  * response.
  *
- * @param region its region and deadline
- * @param scope its client's call and inline budget
+ * @param region the request's region and deadline
+ * @param scope the client's call and the inline budget
  */
 public record RequestContext(RegionContext region, TaskPriority priority, RequestScope scope) {
   public static RegionErrorException backloggedError() {

@@ -42,7 +42,7 @@ final class DeadRun {
   /**
    * Adds a row that has no Put after its last Delete.
    *
-   * @param commitTs of that Delete or of a later record
+   * @param commitTs the commit_ts of that Delete or of a later record
    * @return where to seek, or null for the next row
    */
   byte @Nullable [] add(byte[] row, long commitTs) {

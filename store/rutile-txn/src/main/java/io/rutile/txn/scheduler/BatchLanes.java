@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * do not share lanes. Thread-safe.
  */
 final class BatchLanes {
-  /** Half of the size at which TiKV's clients cut a batch. */
+  /** Half the size at which TiKV's clients split a transaction into batches. */
   static final int LARGE_BYTES = Threshold.of(8 << 10);
 
   /** Enough to keep a scheduler thread busy while earlier batches are replicated. */
@@ -22,7 +22,7 @@ final class BatchLanes {
 
   private final AtomicInteger next = new AtomicInteger();
 
-  /** The work's own latch keys, and a lane if it is a large batch. */
+  /** Returns {@code latchKeys}, plus a lane key if the command is a large batch. */
   List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys, int schedulerThreads) {
     if (work.writeBytes() < LARGE_BYTES
         || !(work instanceof CommandWork<?> batch)

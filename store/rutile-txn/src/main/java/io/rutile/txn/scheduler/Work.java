@@ -65,7 +65,7 @@ public interface Work<R extends Message> {
    * abandoned at any read, and is then processed again.
    *
    * @param statistics read statistics, which it adds to
-   * @param memory released when the work ends
+   * @param memory the memory account, which is released when the work ends
    */
   WriteResult<R> process(RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory);
 

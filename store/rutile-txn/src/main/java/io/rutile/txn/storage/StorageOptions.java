@@ -20,7 +20,7 @@ import java.util.Map;
  * layer.
  *
  * @param deadlocks the connection to the deadlock detector's leader, if that is another store
- * @param engine for local work that bypasses replication
+ * @param engine the engine for local work that bypasses replication
  * @param pools creates the thread pools
  * @param memory limits the total size of read responses
  */

@@ -28,8 +28,8 @@ import java.util.function.Consumer;
  * plan. Each sampling window keeps its most expensive tags and folds the rest into the empty tag.
  * Nothing is recorded without a subscriber.
  *
- * <p>Safe for use by any thread. Requests touch only the concurrent map of the open window; the
- * monitor guards the rest.
+ * <p>Thread-safe. Requests touch only the concurrent map of the open window; the monitor guards the
+ * rest.
  */
 public final class TopSql {
   private static final ByteString OTHERS = ByteString.EMPTY;

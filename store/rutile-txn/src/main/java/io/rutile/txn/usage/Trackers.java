@@ -7,7 +7,7 @@ import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.proto.kvrpcpb.TimeDetailV2;
 import io.rutile.txn.mvcc.ReadStatistics;
 
-/** Creates the {@link Tracker} of each request of a store. Safe for use by any thread. */
+/** Creates the {@link Tracker} of each request of a store. Thread-safe. */
 public final class Trackers {
   private final Clock clock;
   private final KvEngine engine;

@@ -27,7 +27,7 @@ final class ClusterTarget implements Target {
   /**
    * Connects to the cluster.
    *
-   * @param name its name in the report
+   * @param name the cluster's name in the report
    * @param endpoints addresses of PD members
    */
   ClusterTarget(String name, LoadConfig config, List<String> endpoints) {

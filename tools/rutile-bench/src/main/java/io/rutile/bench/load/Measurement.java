@@ -52,7 +52,7 @@ final class Measurement {
   /**
    * Also measures the servers' CPU time.
    *
-   * @param serverSeconds their CPU time so far, or NaN if they do not report it
+   * @param serverSeconds supplies the servers' CPU time so far, or NaN if they do not report it
    */
   Measurement(String name, DoubleSupplier serverSeconds) {
     this.name = name;

@@ -19,7 +19,7 @@ final class Progress {
 
   /**
    * @param shown whether there is a terminal for progress bars
-   * @param phases without a terminal, receives a line at the start of each phase
+   * @param phases receives a line at the start of each phase if there is no terminal
    */
   Progress(boolean shown, Consumer<String> phases) {
     this.shown = shown;

@@ -8,9 +8,9 @@ import java.util.List;
 /**
  * Resources that processes have used, from Linux's {@code /proc}. An unknown figure is NaN.
  *
- * @param cpuMicros without the JIT compiler's threads
+ * @param cpuMicros the CPU time, excluding the JIT compiler's threads
  * @param systemCalls reads and writes only, as the kernel counts no others
- * @param writtenBytes sent to the disk, in whole pages
+ * @param writtenBytes the bytes sent to the disk, in whole pages
  */
 record Cost(
     double cpuMicros,

@@ -87,7 +87,7 @@ final class Database implements AutoCloseable {
   /**
    * Sends one request per region, all at once, and retries those that meet a region error.
    *
-   * @param keys in ascending order
+   * @param keys the keys in ascending order
    * @param request builds the request for the keys of one region
    */
   List<Response> send(
@@ -134,7 +134,7 @@ final class Database implements AutoCloseable {
   /**
    * Makes a region start at each key; waits for a store that is still starting.
    *
-   * @param keys in ascending order
+   * @param keys the split keys in ascending order
    */
   void split(List<ByteString> keys) {
     for (int done = 0; done < keys.size(); ) {

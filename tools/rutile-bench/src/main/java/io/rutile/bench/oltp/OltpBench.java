@@ -33,7 +33,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile bench oltp}. All clusters are loaded at once, so that drift affects them alike. */
+/**
+ * {@code rutile bench oltp}. The workload runs on all clusters concurrently, so changes in machine
+ * speed affect them equally.
+ */
 @Command(
     name = "oltp",
     mixinStandardHelpOptions = true,
@@ -260,7 +263,7 @@ public final class OltpBench implements Callable<Integer> {
     }
   }
 
-  /** A failure names its cluster, since Rutile's errors read like TiKV's. */
+  /** Adds the cluster name to a failure, because Rutile's error messages look like TiKV's. */
   private static <T> T apply(Function<Contender, T> work, Contender contender) {
     try {
       return work.apply(contender);

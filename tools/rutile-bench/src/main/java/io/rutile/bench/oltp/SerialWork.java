@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /**
  * A store's CPU time, and the parts of it that more cores cannot share.
  *
- * @param micros of the busiest thread of each pool, and under each lock
+ * @param micros the time of the busiest thread of each pool, and the time spent under each lock
  */
 record SerialWork(double totalMicros, Map<String, Double> micros) {
   /**

@@ -28,7 +28,7 @@ public final class PdEndpoints {
   }
 
   /**
-   * @param endpoints as {@code host:port}, with or without a scheme
+   * @param endpoints the addresses as {@code host:port}, with or without a scheme
    * @throws UnreachableException unless at least one accepts a connection
    */
   public static void requireReachable(List<String> endpoints) {

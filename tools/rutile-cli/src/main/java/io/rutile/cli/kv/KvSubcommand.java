@@ -129,7 +129,10 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
     return Rutile.connect(String.join(",", pd), options);
   }
 
-  /** Returns the raw keys, or a snapshot at {@code timestamp} or, if that is null, at present. */
+  /**
+   * Returns the RawKV reader with {@code --raw}; otherwise a snapshot at {@code timestamp}, or the
+   * latest snapshot if {@code timestamp} is null.
+   */
   final KeyReader reader(Rutile db, @Nullable Long timestamp) {
     requireHistory(timestamp);
     if (raw) {
@@ -154,7 +157,8 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   }
 
   /**
-   * In tuple format, excludes keys whose last string merely continues with an escaped zero byte.
+   * Returns the range of keys with this prefix. A tuple prefix matches whole elements only: {@code
+   * ("a")} does not match {@code ("a\x00b")}.
    */
   final Range prefixRange(String argument) {
     Bytes prefix = decode(argument);

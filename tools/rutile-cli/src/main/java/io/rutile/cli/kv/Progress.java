@@ -17,7 +17,7 @@ final class Progress implements LongConsumer {
   private boolean shown;
 
   /**
-   * @param verb such as "Imported"
+   * @param verb the verb for progress lines, such as "Imported"
    */
   Progress(String verb, Clock clock, Consumer<String> out) {
     this.verb = verb;

@@ -26,7 +26,7 @@ public final class PdHttp implements AutoCloseable {
   private final @Nullable TlsIdentity identity;
 
   /**
-   * @param addresses comma-separated, as {@code https://host:port}; the scheme is optional
+   * @param addresses a comma-separated list of {@code https://host:port}; the scheme is optional
    * @param tls the client certificate and trusted CAs, or null for plaintext
    * @throws io.rutile.rpc.tls.TlsException if a file is missing or malformed
    */
@@ -62,7 +62,7 @@ public final class PdHttp implements AutoCloseable {
   }
 
   /**
-   * @param body serialized as JSON
+   * @param body the request body, which is serialized as JSON
    */
   public String post(String path, Object body) {
     return done(send("POST", path, body));
@@ -71,7 +71,7 @@ public final class PdHttp implements AutoCloseable {
   /**
    * Sends a request and returns the raw response body.
    *
-   * @param body serialized as JSON; null for none
+   * @param body the request body, which is serialized as JSON; null for none
    * @throws PdCtlException if PD rejects the request or is unreachable
    */
   public String send(String method, String path, @Nullable Object body) {

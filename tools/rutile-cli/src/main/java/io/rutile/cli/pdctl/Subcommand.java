@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 /**
  * A pd-ctl subcommand.
  *
- * @param words its name, for example {@code store weight}
- * @param arguments its syntax: {@code <name>} for one argument, {@code <name>...} for any number,
- *     {@code --name=VALUE} or {@code --name} for an option, and {@code [...]} around optional
- *     parts. The help shows it, and {@link Arguments} validates the input against it.
+ * @param words the subcommand's name, for example {@code store weight}
+ * @param arguments the argument syntax: {@code <name>} for one argument, {@code <name>...} for any
+ *     number, {@code --name=VALUE} or {@code --name} for an option, and {@code [...]} around
+ *     optional parts. The help shows it, and {@link Arguments} validates the input against it.
  * @param help a one-line description
  */
 record Subcommand(String words, String arguments, String help, Action action) {

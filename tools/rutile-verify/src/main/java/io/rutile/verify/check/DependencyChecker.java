@@ -29,7 +29,7 @@ public final class DependencyChecker {
   /**
    * A committed transaction.
    *
-   * @param timestamp its commit ts, or its start ts if it has none
+   * @param timestamp the transaction's commit ts, or its start ts if it has none
    */
   public record Node(long timestamp, List<Read> reads, Set<String> writes) {}
 

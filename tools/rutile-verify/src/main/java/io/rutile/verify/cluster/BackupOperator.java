@@ -46,7 +46,7 @@ final class BackupOperator {
   /**
    * A completed backup.
    *
-   * @param sight its snapshot timestamp and timing
+   * @param sight the backup's snapshot timestamp and timing
    */
   record Taken(StorageBackend location, Sight sight) {}
 

@@ -55,7 +55,7 @@ final class FeedConsumer {
   }
 
   /**
-   * @param subscriptions by request id
+   * @param subscriptions the subscriptions by request ID
    */
   private record FeedStream(
       MovementStore store, Connection client, Map<Long, Subscription> subscriptions) {}

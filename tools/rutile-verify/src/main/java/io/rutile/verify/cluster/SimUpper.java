@@ -74,8 +74,8 @@ final class SimUpper implements SimCluster.Upper {
   /**
    * The components that an {@link Extension} is built on.
    *
-   * @param pool for tasks that do not block
-   * @param fibers for tasks that block; also the store's clock
+   * @param pool the pool for tasks that do not block
+   * @param fibers the fibers for tasks that block; also the store's clock
    */
   record Parts(
       Store store,

@@ -151,7 +151,7 @@ final class SimWorld {
    * Calls the leader of a key's region until it gets a response without a region error, or until
    * the deadline. A call that may have taken effect is retried only if {@code repeatable}.
    *
-   * @param key in the encoding of region bounds
+   * @param key the key in the encoding of region bounds
    */
   <A> Outcome<A> call(
       Fiber self,

@@ -20,7 +20,7 @@ import java.util.TreeSet;
  * TiDB. Tables are not aligned with regions, so such a change can still affect transactions on
  * other tables.
  *
- * @param keys in order
+ * @param keys the table's keys, in order
  */
 record Table(String prefix, boolean raw, List<String> keys) {
   /** Suffixes at the edges of the memcomparable encoding, and of the table. */

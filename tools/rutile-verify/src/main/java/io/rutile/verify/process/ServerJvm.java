@@ -5,8 +5,8 @@ import java.util.Map;
 /**
  * How the JVM of a server under test is configured.
  *
- * @param heap as {@code RUTILE_HEAP}
- * @param options added to those of the launcher
+ * @param heap the heap size, in the format of {@code RUTILE_HEAP}
+ * @param options JVM options added to those of the launcher
  */
 public record ServerJvm(String heap, String options) {
   /** The launcher's own options: tuned G1 and both compilers. */

@@ -26,7 +26,7 @@ final class SimDisk implements RaftStorage {
   /**
    * The state machine at an index.
    *
-   * @param hash over all applied entries
+   * @param hash a hash over all applied entries
    */
   record Machine(long index, long term, long hash, ConfState confState) {}
 

@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
  * @param spares extra nodes that conf changes may add
  * @param dropPercent the share of messages that are lost
  * @param duplicatePercent the share of messages that arrive twice
- * @param networkDelayMax in virtual microseconds; a tick is {@link #TICK}
+ * @param networkDelayMax the maximum network delay in virtual microseconds; a tick is {@link #TICK}
  * @param diskDelayMax the maximum latency of a write
  * @param applyAhead entries that a leader may apply beyond its durable log
  * @param crashes whether nodes crash and lose unsynced writes

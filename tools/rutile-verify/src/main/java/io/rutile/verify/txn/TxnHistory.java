@@ -34,8 +34,8 @@ final class TxnHistory {
    * What a transaction is about to commit.
    *
    * @param writes new values, empty for a deletion
-   * @param guards its locked or written keys, each with the timestamp after which no other
-   *     transaction may have written it
+   * @param guards the transaction's locked or written keys, each with the timestamp after which no
+   *     other transaction may have written it
    * @param absent keys that must not have existed
    * @param written every key that gets a commit record
    */

@@ -235,7 +235,7 @@ public final class ClusterFollower implements AutoCloseable {
   /**
    * Removes the changes up to {@code timestamp}, and returns the latest one of each key.
    *
-   * @param timestamp at most {@link #resolved()}
+   * @param timestamp the upper bound; must not exceed {@link #resolved()}
    */
   public synchronized Map<ByteString, Row> take(long timestamp) {
     Map<ByteString, Row> changes = new HashMap<>();

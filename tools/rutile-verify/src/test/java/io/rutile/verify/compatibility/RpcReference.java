@@ -32,7 +32,7 @@ final class RpcReference {
       Set.of("io.rutile.server.service.Commands", "io.rutile.importer.service.ImportSstService");
   private static final String PARTLY = "partly: ";
 
-  /** The services that a client may find at a store or at PD, in the order of the page. */
+  /** The gRPC services of stores and PD, in the order in which the reference page lists them. */
   private static final Map<String, String> SERVICES = new LinkedHashMap<>();
 
   static {
@@ -102,7 +102,7 @@ final class RpcReference {
     return tables.toString();
   }
 
-  /** Service name to the RPCs that some class of ours serves. */
+  /** Maps each service name to the RPCs that Rutile implements. */
   static Map<String, Set<String>> overriddenMethods() throws Exception {
     Map<String, Set<String>> served = new TreeMap<>();
     for (JavaClass type :
@@ -144,7 +144,7 @@ final class RpcReference {
     return served;
   }
 
-  /** Adds the RPCs whose descriptors the class asks for. */
+  /** Adds the RPCs whose method descriptors the class references. */
   private static void addNamed(JavaClass commands, Map<String, Set<String>> served)
       throws Exception {
     for (JavaMethodCall call : commands.getMethodCallsFromSelf()) {

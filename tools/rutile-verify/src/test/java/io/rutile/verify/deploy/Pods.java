@@ -31,7 +31,7 @@ final class Pods implements AutoCloseable {
   private final AtomicInteger lastAddress = new AtomicInteger(1);
 
   /**
-   * @param directory for volumes and logs
+   * @param directory the directory for volumes and logs
    */
   Pods(Image image, Path directory) throws IOException {
     this.image = image;
@@ -98,8 +98,8 @@ final class Pods implements AutoCloseable {
   }
 
   /**
-   * @param name in DNS; its first label is the host name
-   * @param mounts from {@link #writable} and {@link #readOnly}
+   * @param name the pod's DNS name; its first label is the host name
+   * @param mounts mounts created by {@link #writable} and {@link #readOnly}
    * @param command may begin with {@code NAME=VALUE} variables
    */
   Pod start(String name, long memoryBytes, List<String> mounts, List<String> command)

@@ -54,7 +54,7 @@ final class AllRpcs {
   /**
    * A request with every bytes field set, except for those in its context.
    *
-   * @param values by the field's path, such as {@code mutations.key}
+   * @param values supplies a value for each field path, such as {@code mutations.key}
    */
   static Message request(Descriptor type, Function<String, ByteString> values) {
     return request(type, "", 0, values);

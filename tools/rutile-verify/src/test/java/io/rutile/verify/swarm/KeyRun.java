@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * Adjacent keys with no others between them, and the ways to read them. Each check throws {@link
  * UnavailableException} if a fault gets in its way.
  *
- * @param keys in ascending order
+ * @param keys the keys in ascending order
  */
 record KeyRun(Testbed bed, boolean raw, List<Bytes> keys) {
   /** The keys that one region holds, and the route to its leader. */

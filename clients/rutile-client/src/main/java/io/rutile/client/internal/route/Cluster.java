@@ -23,7 +23,7 @@ import java.util.function.Function;
 /**
  * State shared by all requests of one client: the PD client, the transport to the stores, the
  * clock, and background work that outlives its caller. It does not own the channels or the PD
- * client. Safe for use by any thread.
+ * client. Thread-safe.
  */
 public final class Cluster {
   private static final String PD_REMEDY =

@@ -88,8 +88,8 @@ public record Fanout<T>(
    * Runs {@code step} until it has succeeded for every item. After a failure no further batch is
    * started, and the result waits for those in flight.
    *
-   * @param items in key order, or batches will be small
-   * @param backoff each of several batches gets a fork of it
+   * @param items the items, which should be in key order; otherwise batches will be small
+   * @param backoff the backoff; if there are several batches, each gets a fork of it
    */
   public CompletableFuture<Void> run(List<T> items, Backoff backoff, Step<T> step) {
     return split(items, new ArrayList<>(), backoff)

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * stores check the epoch.
  *
  * <p>A failover needs no PD: the other peers know the new leader first, so they are tried in turn
- * while PD is asked in the background. Safe for use by any thread; lookups take no lock.
+ * while PD is asked in the background. Thread-safe; lookups take no lock.
  */
 public final class RegionCache {
   /** How long an unreachable store is skipped, even if followers still report it as the leader. */

@@ -16,7 +16,7 @@ import java.util.function.Function;
 
 /**
  * Sends a request to the region of a key, and retries while another store or a later attempt may
- * succeed. Safe for use by any thread.
+ * succeed. Thread-safe.
  */
 public final class Router {
   private final Cluster cluster;

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Polls work in progress for deadlines and heartbeats. A timer for each request would cost a lock
  * and often a wakeup, although nearly all requests finish within one tick; here a request costs one
- * queue insertion. It ticks only while it has tasks. Safe for use by any thread.
+ * queue insertion. It ticks only while it has tasks. Thread-safe.
  */
 public final class Watchdog {
   private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);

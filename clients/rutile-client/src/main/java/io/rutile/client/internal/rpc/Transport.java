@@ -3,7 +3,7 @@ package io.rutile.client.internal.rpc;
 import com.google.protobuf.MessageLite;
 import io.rutile.rpc.channel.ServerTarget;
 
-/** Sends a request to a store without blocking. Safe for use by any thread. */
+/** Sends a request to a store without blocking. Thread-safe. */
 public interface Transport {
   <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request);
 

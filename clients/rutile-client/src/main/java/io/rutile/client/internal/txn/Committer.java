@@ -133,7 +133,7 @@ final class Committer {
         });
   }
 
-  /** Safe for use by any thread. */
+  /** Thread-safe. */
   CommitToken token() {
     return CommitToken.of(txn.router(), txn.startTs(), prewriter.primary());
   }

@@ -17,8 +17,7 @@ import org.slf4j.LoggerFactory;
  * reader may stall indefinitely, and it expires one TTL after its process dies.
  *
  * <p>Correctness does not depend on the hold, because {@link GcGuard} still checks every read. A
- * tenant without permission to hold back GC therefore reads without a hold. Safe for use by any
- * thread.
+ * tenant without permission to hold back GC therefore reads without a hold. Thread-safe.
  */
 public final class GcHold {
   private static final Logger LOG = LoggerFactory.getLogger(GcHold.class);

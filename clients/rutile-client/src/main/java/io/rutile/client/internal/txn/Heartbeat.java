@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * therefore be short, and a client that crashes blocks others only briefly.
  *
  * <p>One heartbeat is in flight at a time. Each is a write that takes the primary's latch, so at a
- * slow store more of them would queue up ahead of the commit. Safe for use by any thread.
+ * slow store more of them would queue up ahead of the commit. Thread-safe.
  */
 final class Heartbeat implements Watchdog.Task {
   private static final int BEATS_PER_TTL = 3;

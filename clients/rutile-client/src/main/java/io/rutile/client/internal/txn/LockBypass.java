@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * The transactions whose locks need not block reads at one timestamp. Read requests list them as
  * resolved or committed locks, so a read can proceed even if a lock cannot be removed because its
- * owner is alive, a follower lags, or the client is read-only. Safe for use by any thread.
+ * owner is alive, a follower lags, or the client is read-only. Thread-safe.
  */
 final class LockBypass {
   /** Bounds the size of requests. An evicted transaction is looked up again when needed. */

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * each transaction one more request for every second that it waits.
  *
  * <p>The stores' deadlock detection cannot see these waits, so only a transaction that holds no
- * lock may wait here. Safe for use by any thread.
+ * lock may wait here. Thread-safe.
  */
 final class LockQueues {
   /** Large enough that the store always has a waiter ready when the lock is released. */

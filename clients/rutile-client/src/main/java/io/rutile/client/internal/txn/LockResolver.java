@@ -22,8 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Resolves other transactions' locks. A lock's primary decides: the lock is committed or rolled
- * back if its transaction has ended or expired, and left alone otherwise. Safe for use by any
- * thread.
+ * back if its transaction has ended or expired, and left alone otherwise. Thread-safe.
  */
 public final class LockResolver {
   /** Groups the locks that share one status check. Pessimistic locks need a different check. */

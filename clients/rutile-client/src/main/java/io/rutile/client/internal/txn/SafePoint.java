@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The GC safe point of a keyspace. Stores serve reads below the safe point from whatever versions
  * are left, so the client has to reject such reads.
  *
- * <p>Safe for use by any thread. One request to PD is in flight at a time, and all callers that
- * arrive meanwhile share the next request.
+ * <p>Thread-safe. One request to PD is in flight at a time, and all callers that arrive meanwhile
+ * share the next request.
  */
 public final class SafePoint {
   private final Router router;

@@ -33,7 +33,7 @@ import java.util.function.Function;
 
 /**
  * Reads a user's keys as of one timestamp. A lock in the way is resolved, or its transaction is
- * pushed past the timestamp. Safe for use by any thread.
+ * pushed past the timestamp. Thread-safe.
  */
 public final class SnapshotReader {
   private final Router router;

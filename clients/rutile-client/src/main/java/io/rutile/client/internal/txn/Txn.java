@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A serializable transaction also validates the snapshot reads of keys that it does not write,
  * so that all its reads hold at its commit ts.
  *
- * <p>Safe for use by any thread. The state, the buffer and the reads are guarded by {@code this}.
- * Once the transaction has left {@code ACTIVE}, only its commit changes the buffer and the reads.
+ * <p>Thread-safe. The state, the buffer and the reads are guarded by {@code this}. Once the
+ * transaction has left {@code ACTIVE}, only its commit changes the buffer and the reads.
  */
 public final class Txn {
   private enum State {

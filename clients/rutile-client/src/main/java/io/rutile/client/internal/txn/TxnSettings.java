@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param pessimistic whether point reads and blind writes take locks
  * @param heartbeats whether {@code lockTtl} counts from the latest heartbeat or from the start
- * @param timeout of each request, with its retries
+ * @param timeout the timeout of each request, including its retries
  * @param serializable whether a commit validates the reads from the snapshot
  * @param readSetBytes how much memory may be used to remember those reads
  */

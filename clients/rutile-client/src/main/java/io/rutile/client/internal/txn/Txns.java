@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the transactions and snapshots of one keyspace. Safe for use by any thread. */
+/** Starts the transactions and snapshots of one keyspace. Thread-safe. */
 public final class Txns {
   private final Router router;
   private final LockResolver resolver;

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Resolves the locks of transactions that have ended or expired. Readers resolve the locks that
  * they encounter, but a lock on a key that no one reads would hold back the resolved ts until the
- * next GC. Safe for use by any thread.
+ * next GC. Thread-safe.
  */
 final class AbandonedLocks {
   private static final int PAGE_LOCKS = 256;

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Opens and closes the watches of one client, and owns the watch thread, which exists only while
- * there are any. Safe for use by any thread.
+ * there are any. Thread-safe.
  */
 public final class Watches {
   private static final long TICK_SECONDS = 1;

@@ -35,9 +35,10 @@ import org.rocksdb.Snapshot;
  * flushed or compacted in between is seen twice, never missed, and the snapshot is held, so
  * compactions keep everything that it sees, except the versions that GC drops.
  *
- * <p>Tombstones are the danger: an iterator hides them, and so hides that they cover keys in
- * another run. Point tombstones are noticed by {@link SkippedDeletions}, range tombstones by {@link
- * RangeTombstones} and {@link SstFile}. No scan starts until {@link SelfCheck} has passed.
+ * <p>Tombstones need special handling: an iterator skips them, so the merge cannot see that they
+ * delete keys in another run. Point tombstones are noticed by {@link SkippedDeletions}, range
+ * tombstones by {@link RangeTombstones} and {@link SstFile}. No scan starts until {@link SelfCheck}
+ * has passed.
  *
  * <p>Thread-safe.
  */
@@ -67,7 +68,7 @@ public final class BlockReader implements AutoCloseable {
       Supplier<Options> fileOptions,
       DataFiles files) {}
 
-  /** A snapshot that is not released while a thread is inside the gate. */
+  /** A snapshot and the gate that prevents its release while it is in use. */
   public record GuardedSnapshot(Snapshot snapshot, UseGate gate) {}
 
   private record Family(ColumnFamilyHandle handle, RangeTombstones tombstones) {}
@@ -125,7 +126,8 @@ public final class BlockReader implements AutoCloseable {
   /**
    * A cursor that switches from the iterator to the blocks when the scan is long enough.
    *
-   * @param iterator over the same column family, range and snapshot; the cursor closes it
+   * @param iterator an iterator over the same column family, range and snapshot; the cursor closes
+   *     it
    */
   public InPlaceCursor cursor(
       GuardedIterator iterator,
@@ -177,7 +179,8 @@ public final class BlockReader implements AutoCloseable {
    * snapshot.
    *
    * @param upper empty for no bound
-   * @param skippedMax the most hidden entries in a row; the scan falls back at more
+   * @param skippedMax the maximum number of consecutive hidden entries to skip before falling back
+   *     to RocksDB's iterator
    */
   @Nullable MergingIterator scan(
       Cf cf,
@@ -255,7 +258,7 @@ public final class BlockReader implements AutoCloseable {
     files.trim();
   }
 
-  /** Called when no scan is left. */
+  /** Call only after all scans have finished. */
   @Override
   public void close() {
     setEnabled(false);

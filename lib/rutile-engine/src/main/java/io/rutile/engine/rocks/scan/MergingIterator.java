@@ -48,7 +48,7 @@ final class MergingIterator implements AutoCloseable {
 
   /**
    * @param runs newest first, each on its first entry
-   * @param upperBound exclusive, empty for none
+   * @param upperBound the exclusive upper bound; empty for none
    * @param resources closed after the runs
    */
   MergingIterator(

@@ -29,12 +29,15 @@ abstract class SortedRun implements AutoCloseable {
   /**
    * Moves to the next entry.
    *
-   * @throws FallbackException if the data has something that only RocksDB understands. The key and
-   *     flags are then still those of the previous entry
+   * @throws FallbackException if the data uses a feature that only RocksDB's iterator supports; the
+   *     key and flags still describe the previous entry
    */
   abstract boolean next();
 
-  /** Fills a batch with the following values in the same block, and returns their number. */
+  /**
+   * Reads up to {@code most} further entries of the current block into the batch, and returns the
+   * count.
+   */
   int lookAhead(EntriesAhead into, int most) {
     return 0;
   }

@@ -66,7 +66,7 @@ final class SstBlockIterator extends SortedRun {
   private long entryEnd;
 
   /**
-   * @param files in key order and disjoint
+   * @param files disjoint files, in key order
    * @param unordered whether the files of another run may be newer or older
    * @param sequence the snapshot's sequence number
    */

@@ -12,7 +12,7 @@ public enum CheckerKind {
   MERGE;
 
   /**
-   * @param name such as {@code joint-state}
+   * @param name a checker name, such as {@code joint-state}
    * @return null for an unknown name
    */
   public static @Nullable CheckerKind of(String name) {

@@ -43,7 +43,7 @@ public final class HotHistory {
   private final ReentrantLock lock = new ReentrantLock();
 
   /**
-   * @param directory created on the first write
+   * @param directory the directory, which is created on the first write
    */
   public HotHistory(Path directory) {
     this.directory = directory;
@@ -95,8 +95,8 @@ public final class HotHistory {
   /**
    * The records of a time range, read from disk as the stream is consumed.
    *
-   * @param fromMillis inclusive, wall clock
-   * @param toMillis inclusive, wall clock
+   * @param fromMillis the inclusive start, in wall-clock time
+   * @param toMillis the inclusive end, in wall-clock time
    */
   public Stream<HotRecord> find(long fromMillis, long toMillis, Predicate<HotRecord> wanted) {
     String first = day(fromMillis) + SUFFIX;

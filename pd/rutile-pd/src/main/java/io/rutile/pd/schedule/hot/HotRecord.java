@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param updateMillis when it was recorded, by the wall clock
  * @param kind {@code read} or {@code write}
- * @param bytes per second, as are keys and queries
+ * @param bytes the bytes per second; {@code keys} and {@code queries} are also per second
  * @param startKey the region's start key in hexadecimal, as is the end key
  */
 public record HotRecord(

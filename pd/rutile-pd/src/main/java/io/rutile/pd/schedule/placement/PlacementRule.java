@@ -11,8 +11,8 @@ import java.util.List;
  *
  * @param index orders rules within the group; ties are ordered by ID
  * @param override whether it overrides the group's earlier rules in its range
- * @param startKey inclusive; must not be modified
- * @param endKey exclusive, or empty if unbounded; must not be modified
+ * @param startKey the start key, inclusive; must not be modified
+ * @param endKey the end key, exclusive, or empty if unbounded; must not be modified
  * @param locationLabels labels from the widest to the narrowest failure domain
  * @param isolationLevel the location label at which the rule's peers must all differ; empty for
  *     none

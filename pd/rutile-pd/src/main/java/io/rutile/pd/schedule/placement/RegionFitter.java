@@ -60,7 +60,7 @@ public final class RegionFitter {
   }
 
   /**
-   * @param peers in order of preference
+   * @param peers the peers in order of preference
    * @param leaderStore the leader's store, or 0 for none
    */
   public static RegionFit fit(

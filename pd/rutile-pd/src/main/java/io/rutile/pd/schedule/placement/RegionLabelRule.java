@@ -12,7 +12,7 @@ public record RegionLabelRule(String id, int index, List<Label> labels, List<Key
   /**
    * A region label.
    *
-   * @param ttl its lifetime as a Go duration; empty if it never expires
+   * @param ttl the label's lifetime as a Go duration; empty if it never expires
    * @param startAt when the TTL started; empty without {@code ttl}
    * @param expiresMillis the expiry in Unix milliseconds; {@link Long#MAX_VALUE} for never
    */

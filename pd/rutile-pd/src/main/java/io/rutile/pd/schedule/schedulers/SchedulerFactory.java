@@ -90,7 +90,7 @@ public final class SchedulerFactory {
   }
 
   /**
-   * @param settings in the format of {@link Scheduler#settings()}
+   * @param settings the settings in the format of {@link Scheduler#settings()}
    * @throws SchedulerException if the name is unknown
    */
   public static Scheduler create(String name, Map<String, ?> settings) {

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the leader's lease, and ties it to store liveness. Owned by: store loop.
  *
- * <p>A leader is <em>covered</em> when all stores of its region take part in liveness and a quorum
- * of them supports its store. Then its lease is bounded by that support and extended only by
- * supporters, its messages are stamped with the epoch of the recipient's support, and it steps down
- * when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
+ * <p>A leader is <em>covered</em> when all stores of its region use the store liveness protocol and
+ * a quorum of them supports its store. Then its lease is bounded by that support and extended only
+ * by supporters, its messages are stamped with the epoch of the recipient's support, and it steps
+ * down when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
  *
  * <p>Any liveness change among the region's stores invalidates the lease and increments the
  * revision in the stamps. So a lease depends only on messages with the current stamps, and a
@@ -120,7 +120,10 @@ public final class LeaseKeeper {
     }
   }
 
-  /** Extends the lease: a quorum has acknowledged a proposal or ReadIndex of that term and time. */
+  /**
+   * Extends the lease after a quorum acknowledges a proposal or ReadIndex proposed at {@code
+   * proposedNanos} in {@code proposedTerm}.
+   */
   public void onCommitted(long proposedTerm, long proposedNanos) {
     if (leading && proposedTerm == term) {
       lease.onCommitted(replica.node(), proposedNanos);
@@ -178,7 +181,10 @@ public final class LeaseKeeper {
     lease.restOn(bounds, down, fromNanos);
   }
 
-  /** Stamps a message if it imposes a vote embargo on its recipient. */
+  /**
+   * Adds the support epoch and revision to an append, heartbeat or snapshot message. These are the
+   * messages that make the recipient withhold its vote from other candidates.
+   */
   public void stamp(RaftMessage.Builder message) {
     if (PeerMessenger.isFromLeader(message.getMessage().getMsgType())) {
       long epoch = covered ? view.heldEpoch(message.getToPeer().getStoreId()) : 0;

@@ -30,7 +30,7 @@ final class LastChanges {
   /**
    * The old value of a key that is about to be prewritten.
    *
-   * @param newest its newest record; null if there is none or it was not read
+   * @param newest the key's newest record; null if there is none or it was not read
    * @param last the hint for a record directly above it
    */
   static ValueBefore valueBefore(byte[] key, @Nullable VersionedWrite newest, LastChange last) {

@@ -38,7 +38,7 @@ public final class TxnChanges {
 
   /**
    * @param noteBefore whether to record old values
-   * @param memory for new locks, each of which repeats the primary key
+   * @param memory the memory account for new locks, each of which repeats the primary key
    */
   public TxnChanges(boolean noteBefore, MemoryAccount memory) {
     this.memory = memory;
