@@ -144,7 +144,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void restartFindsUnsyncedWritesOfAClosedEngine() {
+  void unsyncedWritesSurviveACleanRestart() {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 1000);
@@ -314,7 +314,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void corruptSstIsNamedAndNeverReadAsData() throws IOException {
+  void readingACorruptSstFailsWithItsFileName() throws IOException {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 2000);
@@ -440,7 +440,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void closeUnderLoadFailsConcurrentCallsAsClosed() throws InterruptedException {
+  void concurrentCallsFailWithClosedDuringClose() throws InterruptedException {
     RocksKvEngine engine = open(temporary.resolve("db"));
     fill(engine, 0, 1000);
     AtomicReference<Throwable> unexpected = new AtomicReference<>();
