@@ -213,6 +213,11 @@ class ReplicaReadTest {
     byte[] key = "doomed".getBytes();
     stores.prewrite(key, "one");
     long above = stores.pd.timestamp();
+    // The destruction bypasses Raft, so a replica that applied the lock later would keep it.
+    for (StoreNode node : stores.nodes()) {
+      Context.Builder replica = stores.context(key, node.storeId()).setReplicaRead(true);
+      await().atMost(TIMEOUT).until(() -> stores.get(replica, key, above).getError().hasLocked());
+    }
     UnsafeDestroyRangeRequest destroy =
         UnsafeDestroyRangeRequest.newBuilder()
             .setContext(stores.leader(key))
