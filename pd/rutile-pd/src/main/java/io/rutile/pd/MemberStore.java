@@ -36,9 +36,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A member's running replica of PD's store.
+ * A member's running replica of PD's metadata store.
  *
- * @param transport closed with the store
+ * @param transport the Raft transport, which is closed with the store
  */
 record MemberStore(
     MemberSetup setup,
@@ -76,7 +76,7 @@ record MemberStore(
       try {
         return openFiles();
       } catch (CorruptionException e) {
-        // With --force-new-cluster, there is no other copy.
+        // With --force-new-cluster, there is no other replica to rebuild from.
         if (config.forceNewCluster() || !MemberFiles.areCorrupt(directory(), e)) {
           throw e;
         }

@@ -15,17 +15,18 @@ import java.util.Optional;
  *
  * @param name the member's name, unique in the cluster
  * @param dataDir a directory that only this process uses
- * @param clientUrl where gRPC, HTTP and the etcd facade listen
- * @param advertiseClientUrl empty for {@code clientUrl}
- * @param peerUrl where the other members' Raft messages arrive; unused by a single member
- * @param advertisePeerUrl empty for {@code peerUrl}
- * @param initialCluster the initial members as {@code name=peerUrl}; empty for only this one
- * @param clusterToken distinguishes clusters with the same initial members
+ * @param clientUrl the listen URL for gRPC, HTTP and the etcd facade
+ * @param advertiseClientUrl the advertised client URL, or empty to use {@code clientUrl}
+ * @param peerUrl the listen URL for Raft messages; unused by a single member
+ * @param advertisePeerUrl the advertised peer URL, or empty to use {@code peerUrl}
+ * @param initialCluster the initial members as {@code name=peerUrl}, or empty for this member alone
+ * @param clusterToken a token that distinguishes clusters with the same initial members
  * @param join client URLs of an existing cluster to join; empty to create one or to restart
  * @param founds whether a member with no data and no cluster to join may create one
  * @param forceNewCluster whether to continue alone, because all other members are permanently lost
  * @param tls certificates for clients and members; empty for plaintext
- * @param quotaBytes limits the live keys and values that clients write; with 0, only the heap does
+ * @param quotaBytes the quota for the live keys and values that clients write, or 0 to limit them
+ *     only by the heap size
  * @param config the initial cluster settings, some of which can change at runtime
  */
 public record PdServerConfig(
@@ -68,7 +69,7 @@ public record PdServerConfig(
         PdConfig.DEFAULT);
   }
 
-  /** One of several initial members. */
+  /** Returns the configuration for one of a cluster's initial members. */
   public static PdServerConfig founder(
       String name, Path dataDir, String clientUrl, String peerUrl, List<String> initialCluster) {
     return new PdServerConfig(

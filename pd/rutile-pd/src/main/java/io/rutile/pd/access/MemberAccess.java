@@ -48,7 +48,7 @@ public final class MemberAccess implements AutoCloseable {
     return peerPort;
   }
 
-  /** Whether the member has applied all of its log that it knows to be committed. */
+  /** Whether the member has applied every log entry that it knows to be committed. */
   public static boolean hasReplayed(RaftMetaStore store) {
     RaftProgress progress = store.progress();
     return progress.applied() >= progress.commit();

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores changes to the policy on the leader, and refuses those that would lock the caller or a
- * server out. Thread-safe; changes run one at a time.
+ * Persists policy changes on the leader, and rejects those that would lock out the caller or a
+ * server. Thread-safe; changes run one at a time.
  */
 public final class PolicyChanges {
   private static final Logger LOG = LoggerFactory.getLogger(PolicyChanges.class);
@@ -24,7 +24,7 @@ public final class PolicyChanges {
   private final Runnable onChange;
 
   /**
-   * @param servers asks every store and member
+   * @param servers queries every store and PD member
    */
   public PolicyChanges(Supplier<List<ServerReport>> servers, Runnable onChange) {
     this.servers = servers;
@@ -36,9 +36,11 @@ public final class PolicyChanges {
   }
 
   /**
+   * Validates and persists a policy change.
+   *
    * @param caller the request's {@link io.rutile.rpc.access.CallerChain}
    * @param force whether to accept servers that could not be verified
-   * @throws AccessException with everything that is wrong
+   * @throws AccessException listing every problem with the change
    */
   public synchronized void apply(
       MetaKv meta, UnaryOperator<Policy> edit, List<String> caller, boolean force) {

@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Changes to the rules of a policy, as pure functions. They throw {@link AccessException}. */
+/**
+ * Pure functions that edit the rules of a policy. An invalid edit throws {@link AccessException}.
+ */
 public final class PolicyEdits {
-  /** Every store reads the whole policy once a second. */
+  /** Kept small because every store reads the whole policy once a second. */
   private static final int POLICY_BYTES_MAX = 128 << 10;
 
   private PolicyEdits() {}

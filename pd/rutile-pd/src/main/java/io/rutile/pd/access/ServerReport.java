@@ -8,12 +8,17 @@ public sealed interface ServerReport {
   String server();
 
   /**
-   * @param name the name in its certificate
-   * @param usedNames the names that its open connections may have
+   * A server that supports access control.
+   *
+   * @param name the name in the server's certificate
+   * @param usedNames the certificate names that its open connections may be using
    */
   record Enforcing(String server, String name, long policyVersion, List<String> usedNames)
       implements ServerReport {}
 
-  /** It is down, or it is an earlier release, TiKV or TiFlash. */
+  /**
+   * A server that could not be checked, because it is down or runs an earlier release, TiKV or
+   * TiFlash.
+   */
   record Unverified(String server, String reason) implements ServerReport {}
 }

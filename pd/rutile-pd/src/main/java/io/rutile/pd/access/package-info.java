@@ -1,6 +1,4 @@
-/**
- * PD's part of access control: it stores and edits the policy, and enforces it on its own ports.
- */
+/** Stores and edits the access policy, and enforces it on PD's own ports. */
 @NullMarked
 package io.rutile.pd.access;
 

@@ -17,7 +17,7 @@ final class Attempts {
     return 1 + Math.clamp(retries, 0, MAX_RETRIES);
   }
 
-  /** Waits before the attempt that follows {@code attempt}, which counts from 0. */
+  /** Sleeps after the given attempt, counting from 0. */
   static void pauseAfter(int attempt) {
     LockSupport.parkNanos(FIRST_PAUSE_NANOS << Math.min(attempt, MAX_DOUBLINGS));
   }

@@ -56,7 +56,8 @@ public final class Cluster implements AutoCloseable {
   private static final long PERSIST_NANOS = 300_000_000_000L;
 
   /**
-   * Store records up to this size are exempt from the space quota. Only excessive labels exceed it.
+   * Store records up to this size are exempt from the space quota. Only a record with very large
+   * labels is bigger.
    */
   private static final long STORE_RECORD_BYTES = 8 << 10;
 
@@ -472,13 +473,16 @@ public final class Cluster implements AutoCloseable {
     return store;
   }
 
-  /** Waits for the loop, so that a stream cannot queue reports faster than they are handled. */
+  /**
+   * Submits a bucket report and waits for the loop, so that a stream cannot queue reports faster
+   * than they are handled.
+   */
   public void reportBuckets(Buckets buckets) {
     loop.offer(new ClusterCommand.BucketsReport(buckets));
     onLoop(coordinator -> {});
   }
 
-  /** See {@link RepairCopies}. */
+  /** Whether an under-replicated region is being repaired; see {@link RepairCopies}. */
   public boolean isRepairing() {
     return repairCopies.areInFlight(image(), placement.current());
   }

@@ -2,7 +2,7 @@ package io.rutile.pd.cluster;
 
 /** Runs a leader's background work, on real threads or in a simulation. */
 public interface LeaderThreads {
-  /** Uses dedicated threads. */
+  /** Runs the work on dedicated threads. */
   LeaderThreads OWN =
       new LeaderThreads() {
         @Override
@@ -16,7 +16,7 @@ public interface LeaderThreads {
         }
       };
 
-  /** Starts driving the loop. */
+  /** Starts running the cluster loop. */
   void start(ClusterLoop loop);
 
   /** Runs a task that may block on the replicated store, which the cluster loop must not do. */

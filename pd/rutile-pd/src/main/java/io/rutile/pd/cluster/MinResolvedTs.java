@@ -50,8 +50,8 @@ public final class MinResolvedTs {
   }
 
   /**
-   * After a PD leader change, region leaders are unknown until the map is complete. Until then,
-   * every store that may hold regions counts.
+   * Whether the store contributes to the minimum. After a PD leader change, region leaders are
+   * unknown until the map is complete, so until then every store that may hold regions contributes.
    */
   private boolean counts(StoreInfo store, ClusterImage image) {
     boolean leads =
@@ -61,7 +61,7 @@ public final class MinResolvedTs {
     return !store.isRemoved() && !store.isTiFlash() && leads;
   }
 
-  /** Scans the map only until it is first found complete. */
+  /** Whether the region map is complete. Once it is, the result is cached. */
   private boolean isFilled(ClusterImage image) {
     filled = image.regions().size() > 0 && (filled || image.regions().isComplete());
     return filled;

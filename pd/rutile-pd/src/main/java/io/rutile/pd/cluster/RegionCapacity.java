@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns when the region map is about to outgrow the heap. Regions have no quota, because refusing a
- * heartbeat or a split would harm the cluster. They may use a sixteenth of the heap, which remains
- * free even when all quotas are at their peaks, plus the unused part of the metadata quota.
+ * Warns when the region map is about to outgrow the heap. Regions have no quota, because rejecting
+ * a heartbeat or a split would harm the cluster. They may use a sixteenth of the heap, which
+ * remains free even when all quotas are fully used, plus the unused part of the metadata quota.
  *
  * <p>Owned by: the housekeeping thread.
  */

@@ -15,8 +15,8 @@ final class RegionReports {
   private static final long MIB = 1 << 20;
 
   /**
-   * Exceeds any real heartbeat interval. A store that reports a longer one has measured it from its
-   * own start or from 1970.
+   * An upper bound on real heartbeat intervals. A store that reports a longer one has measured it
+   * from its own start or from the Unix epoch.
    */
   private static final long MAX_INTERVAL_SECONDS = 600;
 
@@ -99,7 +99,10 @@ final class RegionReports {
     return mib > region.sizeMib() ? region.withFlow(region.flow().withSize(mib, keys)) : region;
   }
 
-  /** Buckets outlive a split or merge only if they already describe the new key range. */
+  /**
+   * Returns the buckets to keep. After a split or merge, they are kept only if they already cover
+   * the new key range.
+   */
   private static @Nullable Buckets bucketsAfter(RegionInfo known, Region reported) {
     Buckets buckets = known.flow().buckets();
     if (buckets == null || known.epoch().getVersion() == reported.getRegionEpoch().getVersion()) {

@@ -43,7 +43,9 @@ public final class RegionSplitter {
   public record Outcome(int finishedPercentage, List<Long> regionIds) {}
 
   /**
-   * @param retries attempts after the first one, for regions that cannot split right now
+   * Splits the regions at the given keys.
+   *
+   * @param retries the number of retries for regions that cannot split yet
    */
   public Outcome split(Collection<byte[]> keys, long retries) {
     TreeSet<byte[]> wanted = new TreeSet<>(Bytes.ORDER);

@@ -49,8 +49,10 @@ public final class ScatterRounds {
   }
 
   /**
-   * @param group regions in the same group are spread evenly across stores
-   * @param retries rounds after the first one
+   * Scatters the given regions.
+   *
+   * @param group the scatter group, whose regions are spread evenly across stores
+   * @param retries the number of retries for regions that cannot be scattered yet
    * @param skipStoreLimit whether stores may gain peers beyond their limit
    */
   public Outcome scatter(

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the number of stores and labels, since store records are exempt from PD's space quota.
- * Only growth is refused, so a store that is already registered can always restart.
+ * Only growth is rejected, so a store that is already registered can always restart.
  */
 public final class StoreBounds {
-  /** One per 512 KB of heap. */
+  /** Allows one store per 512 KiB of heap, and at least 256. */
   public static final long STORES_MAX = Math.max(256, Share.PD_METADATA.bytes() / (128 << 10));
 
   static final int LABELS_MAX = 64;

@@ -35,13 +35,13 @@ public final class StoreProgress {
 
   private volatile Map<Long, Progress> published = Map.of();
 
-  /** What a store is doing; the names are PD's. */
+  /** The operation in progress on a store. The labels match TiKV's PD. */
   public enum Action {
     PREPARING("preparing"),
     REMOVING("removing"),
-    /** Its replicas are being replaced because it is down. TiKV's PD has no such action. */
+    /** The store is down and its replicas are being replaced. TiKV's PD has no such action. */
     REPAIRING("repairing"),
-    /** It receives replicas in a rebalance. TiKV's PD has no such action. */
+    /** The store is receiving replicas in a rebalance. TiKV's PD has no such action. */
     BALANCING("balancing");
 
     private final String label;
@@ -59,7 +59,8 @@ public final class StoreProgress {
    * The progress of one store, or the average of several.
    *
    * @param done the completed fraction, from 0 to 1
-   * @param leftSeconds {@link Double#MAX_VALUE} while the speed is zero
+   * @param leftSeconds the estimated remaining time, or {@link Double#MAX_VALUE} while the speed is
+   *     zero
    */
   public record Progress(Action action, double done, double mibPerSecond, double leftSeconds) {}
 

@@ -134,7 +134,7 @@ public final class StoreRegistry {
    * restores only an irreversible state, or the addresses from a more recent start of the store.
    * Those addresses are not checked for duplicates, because the other stores may have moved too.
    *
-   * @throws ClusterException if another store has its address
+   * @throws ClusterException if another store has the same address
    */
   public void restore(Store copy) {
     lock.lock();
@@ -399,7 +399,7 @@ public final class StoreRegistry {
     meta.put(paths.storeLimit(storeId), settings.storedLimits());
   }
 
-  /** The caller must have checked that the transition is legal. */
+  /** Persists a state transition. The caller must have checked that it is legal. */
   private void changeState(long storeId, StoreState state, NodeState node, boolean destroyed) {
     update(
         existing(storeId).meta().toBuilder()

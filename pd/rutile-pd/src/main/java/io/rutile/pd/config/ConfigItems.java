@@ -31,7 +31,7 @@ final class ConfigItems {
     return OtherKeys.read(Objects.requireNonNull(list));
   }
 
-  /** Loaded lazily, on the first change. */
+  /** Holds the ignored keys, so that they are loaded lazily on the first change. */
   private static final class Known {
     private static final OtherKeys OTHERS = withoutEffect();
   }

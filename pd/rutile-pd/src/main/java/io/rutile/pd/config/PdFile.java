@@ -187,7 +187,10 @@ public record PdFile(
     return draft.complete(Map.of("name", name, "data-dir", "default." + name));
   }
 
-  /** The scheme depends on the certificates, which may be set in the file or by flags. */
+  /**
+   * Validates the URLs. This runs after flags are applied, because the scheme depends on the
+   * certificates, which may be set in the file or by flags.
+   */
   private void checkUrls() {
     String scheme = security.tls().isPresent() ? "https" : "http";
     checkUrl("client-urls", clientUrls, scheme);

@@ -4,7 +4,9 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.pdpb.ErrorType;
 
-/** A request that PD refuses with an error in the response header. The text is PD's own. */
+/**
+ * A rejected request, reported as an error in the response header. The messages match TiKV's PD.
+ */
 public final class ClusterException extends RutileException {
   private final ErrorType type;
 

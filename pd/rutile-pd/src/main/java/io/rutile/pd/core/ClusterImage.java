@@ -68,7 +68,7 @@ public record ClusterImage(
     return store == null || store.isDisconnected(nowNanos) || region.isDown(peer.getId());
   }
 
-  /** Whether the store has been silent for {@code max-store-down-time}. */
+  /** Whether the store has sent no heartbeat for {@code max-store-down-time}. */
   public boolean isDown(StoreInfo store) {
     return store.silentNanos(nowNanos) >= config.schedule().maxStoreDownTime().duration().toNanos();
   }

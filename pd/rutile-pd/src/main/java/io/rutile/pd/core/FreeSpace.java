@@ -11,7 +11,7 @@ public final class FreeSpace {
   /** Ten minutes of reports at their usual interval. */
   private static final int REPORTS_MAX = 60;
 
-  /** In bytes, oldest first. */
+  /** The reported free space in bytes, oldest first. */
   private final long[] reports;
 
   private final double meanBytes;

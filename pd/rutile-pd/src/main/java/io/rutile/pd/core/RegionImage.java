@@ -36,7 +36,7 @@ public record RegionImage(
    * Builds a map in bulk, which is several times faster than one {@link #put} per region. Where
    * regions overlap, the newer one wins.
    *
-   * @param regions {@linkplain RegionInfo#inherited inherited} ones, with distinct IDs
+   * @param regions {@linkplain RegionInfo#inherited inherited} regions with distinct IDs
    */
   public static RegionImage ofInherited(Stream<RegionInfo> regions) {
     List<RegionInfo> disjoint = new ArrayList<>();
@@ -103,7 +103,7 @@ public record RegionImage(
     return region == null ? superseded.find(key) : region;
   }
 
-  /** The region that ends where the one {@linkplain #find found} for {@code key} starts. */
+  /** Returns the region that precedes the one that {@link #find} returns for {@code key}. */
   public @Nullable RegionInfo findPrevious(byte[] key) {
     RegionInfo region = find(key);
     if (region == null) {

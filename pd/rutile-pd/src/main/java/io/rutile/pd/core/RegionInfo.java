@@ -134,7 +134,10 @@ public final class RegionInfo {
     return reported ? leader : null;
   }
 
-  /** Where clients should try first: the leader, or the last one that an earlier PD leader knew. */
+  /**
+   * The peer that clients should try first: the leader, or the last leader known to an earlier PD
+   * leader.
+   */
   public Peer leaderHint() {
     return leader == null ? Peer.getDefaultInstance() : leader;
   }

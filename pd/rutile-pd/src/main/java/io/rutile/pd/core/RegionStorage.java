@@ -23,7 +23,7 @@ public interface RegionStorage extends AutoCloseable {
   @Override
   void close();
 
-  /** Puts {@code region} into {@code image}, and records what that changes. */
+  /** Puts {@code region} into {@code image}, and persists the resulting changes. */
   default RegionImage put(RegionImage image, RegionInfo region) {
     for (RegionInfo displaced : image.displacedBy(region)) {
       delete(displaced.id());

@@ -32,13 +32,13 @@ public record StoreInfo(
     long lastHeartbeatNanos,
     long persistedNanos,
     StoreSettings settings) {
-  /** Silence after which a store counts as disconnected. */
+  /** The time without a heartbeat after which a store counts as disconnected. */
   public static final long DISCONNECT_NANOS = 20_000_000_000L;
 
-  /** Silence after which a store counts as unhealthy. */
+  /** The time without a heartbeat after which a store counts as unhealthy. */
   public static final long UNHEALTHY_NANOS = 600_000_000_000L;
 
-  /** Score from which a store counts as slow. */
+  /** The slow score at or above which a store counts as slow. */
   public static final long SLOW_SCORE = 80;
 
   private static final int STATS_BYTES_MAX = 16 << 10;
@@ -88,14 +88,16 @@ public record StoreInfo(
   }
 
   /**
-   * Whether the store is too corrupt to start. It sends heartbeats, which report no disk, but it is
-   * out of Raft and its peers serve nothing.
+   * Whether the store is rebuilding because its data is too corrupt to start. It sends heartbeats
+   * with zero capacity, but takes no part in Raft and serves no requests.
    */
   public boolean isRebuilding() {
     return stats.getIsBusy() && stats.getCapacity() == 0;
   }
 
-  /** Whether the store is silent or {@linkplain #isRebuilding rebuilding}. */
+  /**
+   * Whether the store has stopped sending heartbeats or is {@linkplain #isRebuilding rebuilding}.
+   */
   public boolean isDisconnected(long nowNanos) {
     return silentNanos(nowNanos) > DISCONNECT_NANOS || isRebuilding();
   }

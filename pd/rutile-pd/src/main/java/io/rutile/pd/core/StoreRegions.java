@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The regions on one store, indexed by the role of its peer, and their total sizes. Immutable.
  *
- * @param followers regions whose peer here is a voter but not the leader
- * @param pending regions whose leader reports the peer here as pending
- * @param leaderSizeMib approximate size of the regions led from here
- * @param regionSizeMib approximate size of all regions here
+ * @param followers regions whose peer on this store is a voter but not the leader
+ * @param pending regions whose leader reports the peer on this store as pending
+ * @param leaderSizeMib approximate size of the regions that this store leads
+ * @param regionSizeMib approximate size of all regions on this store
  * @param witnesses the number of witness peers, which have no data
  */
 public record StoreRegions(
@@ -56,7 +56,10 @@ public record StoreRegions(
     return leaders.size() + followers.size() + learners.size();
   }
 
-  /** The role of a region's peer on a store. At most one of the first three is true. */
+  /**
+   * The role and state of a region's peer on a store. At most one of leader, follower and learner
+   * is true.
+   */
   record Share(
       boolean leader, boolean follower, boolean learner, boolean pending, boolean witness) {
     static @Nullable Share of(RegionInfo region, long storeId) {

@@ -11,7 +11,7 @@ public final class StoreScores {
   /** The minimum free space to reserve. */
   private static final double RESERVED_GIB = 50;
 
-  /** How strongly a shortage of space amplifies the size. */
+  /** The factor by which a shortage of space amplifies the region size. */
   private static final double SPACE_FACTOR = 256;
 
   private static final double MAX_SCORE = 1 << 30;

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param leaderWeight the store's share of leaders, relative to other stores
  * @param regionWeight the store's share of data, relative to other stores
- * @param addPeerPerMinute null for an automatic limit
- * @param removePeerPerMinute null for an automatic limit
+ * @param addPeerPerMinute the add-peer store limit, or null for an automatic limit
+ * @param removePeerPerMinute the remove-peer store limit, or null for an automatic limit
  */
 public record StoreSettings(
     double leaderWeight,

@@ -28,7 +28,8 @@ public final class Stored {
   }
 
   /**
-   * A repeated field of stored messages. It encodes like the parsed ones, but shares their bytes.
+   * Builds a repeated field from serialized messages. It has the same encoding as a field of parsed
+   * messages, but shares the stored bytes.
    */
   public static UnknownFieldSet repeated(int fieldNumber, List<ByteString> messages) {
     UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();

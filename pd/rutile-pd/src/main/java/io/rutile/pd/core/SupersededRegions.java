@@ -8,17 +8,17 @@ import org.jspecify.annotations.Nullable;
  * Regions that have split, kept until heartbeats have accounted for all of their keys. Immutable.
  *
  * <p>The regions that come out of a split report one by one and in any order, so the map has a hole
- * in between. A client that looks up a key in the hole would back off for up to half a second. It
- * gets the region from before the split instead, and learns the new ones from the store's
+ * in the meantime. A client that looks up a key in the hole would back off for up to half a second.
+ * It gets the region from before the split instead, and learns the new ones from the store's
  * EpochNotMatch error.
  *
- * <p>A region is always kept whole. Clients cache regions by id and epoch, and client-go loses a
- * key range for good if it sees two ranges under one epoch.
+ * <p>A superseded region is never trimmed. Clients cache regions by ID and epoch, and client-go
+ * permanently loses a key range if it sees two ranges under one epoch.
  */
 public final class SupersededRegions {
   public static final SupersededRegions NONE = new SupersededRegions(RegionTree.EMPTY);
 
-  /** These do not overlap each other, but they do overlap the current regions. */
+  /** The superseded regions, which overlap the current regions but not each other. */
   private final RegionTree tree;
 
   private SupersededRegions(RegionTree tree) {
@@ -35,7 +35,7 @@ public final class SupersededRegions {
   }
 
   /**
-   * Accounts for a new key range in the map.
+   * Returns the superseded regions after a region with a new key range was added to the map.
    *
    * @param replaced the entries that were removed to make room for {@code added}
    * @param current the map, including {@code added}

@@ -3,7 +3,7 @@ package io.rutile.pd.gc;
 /**
  * A GC barrier, which keeps the txn safe point from passing {@code ts}.
  *
- * @param expiresAtSeconds the expiry in Unix seconds; {@link Long#MAX_VALUE} for never
+ * @param expiresAtSeconds the expiry in Unix seconds, or {@link Long#MAX_VALUE} if it never expires
  */
 public record GcBarrier(String id, long ts, long expiresAtSeconds) {
   public boolean isExpired(long nowSeconds) {

@@ -15,7 +15,10 @@ public record GcScope(long keyspaceId) {
 
   private static final long MAX_KEYSPACE = 0xFFFFFFL;
 
-  /** An ID outside the 24-bit keyspace range means the unified scope. */
+  /**
+   * Returns the scope of a keyspace. An ID outside the 24-bit keyspace range means the unified
+   * scope.
+   */
   public static GcScope of(long keyspaceId) {
     return new GcScope(keyspaceId < 0 || keyspaceId > MAX_KEYSPACE ? UNIFIED : keyspaceId);
   }

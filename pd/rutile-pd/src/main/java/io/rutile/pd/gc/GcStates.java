@@ -81,7 +81,10 @@ public final class GcStates {
     return clock.wallMillis() / 1000;
   }
 
-  /** A wall clock that jumps ahead must not expire the barrier of a backup or changefeed. */
+  /**
+   * Whether the barrier has expired by both the wall clock and the monotonic clock. A wall clock
+   * that jumps ahead must not expire the barrier of a backup or changefeed.
+   */
   private boolean isExpired(GcBarrier barrier) {
     long steadyMillis =
         startMillis + TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - startNanos);
@@ -162,8 +165,8 @@ public final class GcStates {
   }
 
   /**
-   * If both scopes have a barrier with the same ID, the result has the lower timestamp and the
-   * later expiry.
+   * Copies barriers between scopes. If both have a barrier with the same ID, the result has the
+   * lower timestamp and the later expiry.
    */
   private void copyBarriers(GcScope from, GcScope to) {
     Map<String, GcBarrier> present = new LinkedHashMap<>();
@@ -383,7 +386,9 @@ public final class GcStates {
     }
   }
 
-  /** Raises both safe points to one that a store has already collected up to, ignoring barriers. */
+  /**
+   * Raises both safe points to a safe point at which a store has already run GC, ignoring barriers.
+   */
   public void restoreSafePoint(GcScope scope, long collected) {
     lock.lock();
     try {
@@ -569,8 +574,9 @@ public final class GcStates {
   }
 
   /**
-   * A cluster backup holds back GC in all keyspaces. The response has the highest txn safe point of
-   * any scope, so that the caller notices if GC has already passed its safe point in one of them.
+   * Updates the service safe point of a cluster backup, which holds back GC in all keyspaces. The
+   * response has the highest txn safe point of any scope, so that the caller notices if GC has
+   * already passed its safe point in one of them.
    */
   private ServiceSafePoint updateGlobalService(String serviceId, long ttlSeconds, long safePoint) {
     long highest = 0;

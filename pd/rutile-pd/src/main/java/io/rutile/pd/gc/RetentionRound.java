@@ -24,8 +24,10 @@ public final class RetentionRound {
   @FunctionalInterface
   public interface Locks {
     /**
-     * @param targets the timestamp below which to resolve, for every scope; 0 if none is due
-     * @return for every scope, its target or the start ts of an older running transaction
+     * Resolves the locks below each scope's target.
+     *
+     * @param targets the target timestamp of each scope, or 0 if the scope is not due for GC
+     * @return for each scope, its target or the start_ts of an older running transaction
      */
     Map<GcScope, Long> resolve(Map<GcScope, Long> targets);
   }
@@ -77,7 +79,10 @@ public final class RetentionRound {
     return Math.min(target, Math.max(held, state.txnSafePoint()));
   }
 
-  /** A barrier may have been set, or TiDB started, while the locks were being resolved. */
+  /**
+   * Advances both safe points after locks were resolved. It checks again for blockers, because a
+   * barrier may have been set, or TiDB started, in the meantime.
+   */
   private void raise(GcScope scope, long resolved) {
     if (resolved == 0 || gc.hasTidb(scope)) {
       return;

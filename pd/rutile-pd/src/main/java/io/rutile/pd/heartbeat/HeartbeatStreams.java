@@ -37,7 +37,10 @@ public final class HeartbeatStreams implements AutoCloseable {
     }
   }
 
-  /** Called on step-down, because the new PD leader learns region leaders only from heartbeats. */
+  /**
+   * Ends all streams on step-down, because the new PD leader learns region leaders only from
+   * heartbeats.
+   */
   @Override
   public void close() {
     closed = true;
@@ -52,7 +55,7 @@ public final class HeartbeatStreams implements AutoCloseable {
   /**
    * Sends a command to the region's leader, and returns whether it was sent.
    *
-   * @param order carries the step; the header, region, epoch and target are filled in here
+   * @param order the command; this method fills in its header, region, epoch and target
    */
   public boolean send(Region region, Peer leader, RegionHeartbeatResponse.Builder order) {
     OrderSink sink = sinks.get(leader.getStoreId());

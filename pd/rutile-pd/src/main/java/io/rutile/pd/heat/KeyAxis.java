@@ -36,8 +36,8 @@ final class KeyAxis {
   }
 
   /**
-   * Projects per-range values onto another axis. The value of a range that spans several there is
-   * divided evenly among them.
+   * Projects per-range values onto another axis. If a range spans several ranges of that axis, its
+   * value is divided evenly among them.
    */
   double[] spread(double[] values, KeyAxis onto) {
     double[] result = new double[onto.size()];
@@ -61,8 +61,8 @@ final class KeyAxis {
   }
 
   /**
-   * Returns an axis of at most {@code most} ranges. Quiet neighbors are merged, and a busy range
-   * stays separate.
+   * Returns an axis of at most {@code most} ranges. Adjacent ranges with little traffic are merged,
+   * and a busy range stays separate.
    */
   KeyAxis reduced(double[] traffic, int most) {
     if (size() <= most) {

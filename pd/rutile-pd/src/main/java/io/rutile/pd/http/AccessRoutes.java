@@ -69,8 +69,8 @@ public final class AccessRoutes {
   }
 
   /**
-   * Requires TLS, even to prepare rules in advance: without it, anyone could add a rule that takes
-   * effect later.
+   * Returns the caller's certificate chain. TLS is required even to prepare rules in advance:
+   * without it, anyone could add a rule that takes effect later.
    */
   private static List<String> callerOf(HttpRequest request) {
     String chain = request.header(CallerChain.HEADER);
@@ -148,7 +148,7 @@ public final class AccessRoutes {
     return HttpResponse.json(json);
   }
 
-  /** One entry for each {@code grant} command that the rule amounts to. */
+  /** Formats a rule as one entry per equivalent {@code grant} command. */
   private static List<Map<String, Object>> json(Rule rule) {
     if (rule.getGrantsCount() == 0) {
       String role = rule.getRole().name().toLowerCase(Locale.ROOT);

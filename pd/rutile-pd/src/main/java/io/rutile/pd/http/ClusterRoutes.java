@@ -73,7 +73,10 @@ public final class ClusterRoutes {
     throw new HttpException(400, "affinity groups are not supported");
   }
 
-  /** Works before bootstrap, because TiDB Operator creates no store until this request succeeds. */
+  /**
+   * Returns the cluster metadata. It works before bootstrap, because TiDB Operator creates no store
+   * until this request succeeds.
+   */
   private static HttpResponse describe(LeaderSession session, HttpRequest request) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", Json.id(session.clusterId()));
@@ -198,8 +201,8 @@ public final class ClusterRoutes {
   }
 
   /**
-   * With force, which BR sets, the gap is unlimited, and a timestamp at or below the current TSO is
-   * not an error.
+   * Resets the TSO. With {@code force-use-larger}, which BR sets, the gap is unlimited, and a
+   * timestamp at or below the current TSO is not an error.
    */
   private static HttpResponse resetTs(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);

@@ -52,7 +52,7 @@ public final class ConfigRoutes {
             leading.handler((session, request) -> {
               Map<String, Object> items = Body.object(request);
               if (section.equals("replication-mode")) {
-                items.remove("set"); // TiUP sends it around a rolling restart, and PD ignores it
+                items.remove("set"); // Ignored, as in PD. TiUP sends it in rolling restarts.
               }
               session.config().change(Map.of(section, items));
               return HttpResponse.json(done);
@@ -103,7 +103,7 @@ public final class ConfigRoutes {
     return HttpResponse.json("The config is updated.");
   }
 
-  /** Affects only the member that handles the request. */
+  /** Sets the log level of this member only. */
   static void setLogLevel(String level) {
     try {
       Logging.setLevel(level);

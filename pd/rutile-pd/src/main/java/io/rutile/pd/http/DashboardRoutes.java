@@ -33,7 +33,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class DashboardRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
-  /** Longer than the history is kept. */
+  /** An upper bound on the requested range, longer than the history's retention. */
   private static final long MAX_MINUTES = TimeUnit.DAYS.toMinutes(7);
 
   private final LeaderCycle cycle;
@@ -43,7 +43,7 @@ public final class DashboardRoutes {
   private final String member;
 
   /**
-   * @param servers proxies requests to stores and other members
+   * @param servers the proxy for requests to stores and other members
    * @param member the name of this member
    */
   public DashboardRoutes(
@@ -84,7 +84,7 @@ public final class DashboardRoutes {
     return HttpResponse.json(json);
   }
 
-  /** {@code ?kind=written_bytes&minutes=60}: traffic over keys and time. */
+  /** Returns the heat map for a query such as {@code ?kind=written_bytes&minutes=60}. */
   private HttpResponse heat(LeaderSession session, HttpRequest request) {
     String label = request.queryParameter("kind", Traffic.WRITTEN_BYTES.label());
     Traffic kind =

@@ -53,8 +53,9 @@ public final class HotHistoryRoutes {
   }
 
   /**
-   * A missing or empty list matches all. Only hashes are kept, because the filter stays on the heap
-   * for as long as the client reads.
+   * Returns a filter that matches the values in a list field. A missing or empty list matches all
+   * records. Only hashes are kept, because the filter stays on the heap for as long as the client
+   * reads.
    */
   private static Predicate<HotRecord> filter(
       Map<String, Object> body, String list, Function<HotRecord, Object> field) {

@@ -36,7 +36,7 @@ public final class Json {
 
   private Json() {}
 
-  /** IDs are unsigned. */
+  /** Returns an ID as an unsigned JSON number. */
   public static Object id(long id) {
     return id >= 0 ? (Object) id : new BigInteger(Long.toUnsignedString(id));
   }
@@ -207,14 +207,14 @@ public final class Json {
   }
 
   /**
-   * For a value that grows with stored data. Its long lists should come from {@link
-   * Lists#transform}.
+   * Streams a response whose size grows with stored data. Long lists in {@code value} should be
+   * lazy views from {@link Lists#transform}.
    */
   static HttpResponse streamed(Object value) {
     return spooled(json -> json.writePOJO(value));
   }
 
-  /** Streamed: as JSON, a region takes several times its size in the map. */
+  /** Streams a list of regions, because a region's JSON is several times its size in memory. */
   static HttpResponse regions(List<RegionInfo> regions) {
     return spooled(json -> {
       json.writeStartObject().writeNumberProperty("count", regions.size());

@@ -27,7 +27,9 @@ public final class KeyspaceIdRoutes {
         .post(KEYSPACES + "/reserve", leading.handler(KeyspaceIdRoutes::reserve));
   }
 
-  /** As in TiKV's PD, plus an optional state. */
+  /**
+   * Creates a keyspace with a given ID. The request is that of TiKV's PD, plus an optional state.
+   */
   private static HttpResponse create(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     Map<String, String> config = new LinkedHashMap<>();
@@ -39,7 +41,7 @@ public final class KeyspaceIdRoutes {
             session.createKeyspace(id(body), Body.text(body, "name"), state(body), config)));
   }
 
-  /** PD chooses only higher IDs from now on. */
+  /** Reserves all keyspace IDs up to the given one, so that PD allocates only higher IDs. */
   private static HttpResponse reserve(LeaderSession session, HttpRequest request) {
     int id = id(Body.object(request));
     session.keyspaces().skipTo(id);

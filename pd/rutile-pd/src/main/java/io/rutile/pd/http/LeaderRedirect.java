@@ -53,7 +53,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
   private static final long FETCH_BYTES_MAX = 8 << 20;
 
-  /** Each forwarded request has its own connection and buffers. */
+  /** Limits forwarded requests, because each has its own connection and buffers. */
   private final Semaphore inFlight = new Semaphore(512);
 
   private final MemberDirectory members;
@@ -63,7 +63,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param newClient called at most once; this object closes the client
+   * @param newClient creates the HTTP client, at most once; this object closes it
    */
   public LeaderRedirect(
       MemberDirectory members, IdentityCheck check, Supplier<HttpClient> newClient) {
@@ -97,7 +97,10 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
-  /** PD's Go client looks for a new leader when it gets this status or the words "no leader". */
+  /**
+   * The error for a missing leader. PD's Go client looks for a new leader when it gets this status
+   * or the words "no leader".
+   */
   static HttpException noLeader() {
     return new HttpException(503, "[PD:apiutil:ErrRedirectNoLeader]redirect finds no leader");
   }
@@ -106,7 +109,7 @@ public final class LeaderRedirect implements AutoCloseable {
     return members.leader() != null;
   }
 
-  /** Whether this member is the one that requests are forwarded to. */
+  /** Whether the member list names this member as the leader. */
   boolean isLeader() {
     Member leader = members.leader();
     return leader != null && leader.getMemberId() == members.selfId();
@@ -188,7 +191,7 @@ public final class LeaderRedirect implements AutoCloseable {
         });
   }
 
-  /** The monitor's {@link Fetcher}. */
+  /** Fetches a URL. Implements the monitor's {@link Fetcher}. */
   public CompletableFuture<Fetcher.Reply> fetch(String url) {
     try {
       var request = java.net.http.HttpRequest.newBuilder(HostPort.httpUri(url)).build();

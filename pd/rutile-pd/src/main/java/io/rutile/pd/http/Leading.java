@@ -87,7 +87,7 @@ public final class Leading {
   }
 
   /**
-   * Wraps a page that any member can build, but whose callers assume that a 200 response is the
+   * Wraps a handler that any member can run, but whose callers assume that a 200 response is the
    * leader's view. As in TiKV's PD, a request header asks for this member's own view instead, which
    * needs no leader.
    */

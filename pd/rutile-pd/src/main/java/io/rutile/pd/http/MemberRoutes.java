@@ -32,8 +32,8 @@ public final class MemberRoutes {
 
   /**
    * @param healthy whether another member responds
-   * @param caughtUp whether this member is a voter, and has all that was committed before it
-   *     started
+   * @param caughtUp whether this member is a voter and has applied every entry that was committed
+   *     before it started
    * @param startSeconds the start time of this process, in Unix seconds
    */
   public MemberRoutes(
@@ -73,7 +73,10 @@ public final class MemberRoutes {
         .allow(Right.CLIENT, V1 + "/status", V1 + "/members", V1 + "/leader");
   }
 
-  /** Whether this member serves clients and counts toward the quorum, so that another may stop. */
+  /**
+   * Succeeds if this member serves clients and counts toward the quorum, so that it is safe to stop
+   * another member.
+   */
   private HttpResponse ready(HttpRequest request) {
     if (members.leader() == null) {
       throw new HttpException(500, "no leader is known");
@@ -84,7 +87,7 @@ public final class MemberRoutes {
     return HttpResponse.text(200, "ok");
   }
 
-  /** Affects only this member. The body is the level as a JSON string. */
+  /** Sets the log level of this member only. The body is the level as a JSON string. */
   private static HttpResponse setLogLevel(HttpRequest request) {
     ConfigRoutes.setLogLevel(request.bodyText().replace("\"", "").trim());
     return HttpResponse.json("The log level is updated.");
@@ -136,7 +139,7 @@ public final class MemberRoutes {
     return HttpResponse.json(json);
   }
 
-  /** TiUP restarts the next member once this succeeds. */
+  /** Succeeds once there is a leader. TiUP waits for this before it restarts the next member. */
   private HttpResponse ping(Leading leading, HttpRequest request) {
     leader(leading, request);
     return HttpResponse.text(200, "");

@@ -26,7 +26,10 @@ import java.util.Objects;
 public final class MonitorRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
-  /** The leader responds from memory, so one that takes longer is frozen or partitioned. */
+  /**
+   * Kept short because the leader responds from memory. A leader that takes longer is frozen or
+   * partitioned.
+   */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(2);
 
   private static final long EVENTS_DEFAULT = 200;
@@ -88,7 +91,9 @@ public final class MonitorRoutes {
             .toList());
   }
 
-  /** {@code ?type=election&type=start&limit=200}, newest first. */
+  /**
+   * Lists events, newest first, for a query such as {@code ?type=election&type=start&limit=200}.
+   */
   private HttpResponse events(HttpRequest request) {
     List<String> types = request.query().getOrDefault("type", List.of());
     return DashboardJson.response(

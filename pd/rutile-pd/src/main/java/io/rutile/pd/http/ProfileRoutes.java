@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class ProfileRoutes implements AutoCloseable {
   private static final String PPROF = "/pd/api/v1/debug/pprof/";
 
-  /** The same as Go's default. */
+  /** The default profile duration, the same as in Go. */
   private static final long SECONDS_DEFAULT = 30;
 
   private final LeaderCycle cycle;

@@ -125,7 +125,7 @@ public final class RegionScheduleRoutes {
     return HttpResponse.json("Accelerate regions scheduling in " + ranges.size() + " ranges");
   }
 
-  /** Has the regions in these ranges checked ahead of the patrol. */
+  /** Queues the regions in these ranges to be checked ahead of the patrol. */
   private static void checkSoon(LeaderSession session, List<Map<String, Object>> ranges) {
     Set<Long> found = new LinkedHashSet<>();
     for (Map<String, Object> range : ranges) {

@@ -118,7 +118,8 @@ final class RegionStatistics {
   }
 
   /**
-   * Includes the traffic of hot peers on the engine's stores. Stores without any are listed too.
+   * Returns the statistics including the traffic of hot peers on the engine's stores. Stores
+   * without hot peers are listed too.
    *
    * @param engine {@code tikv}, {@code tiflash}, or anything else for all stores
    */

@@ -115,13 +115,13 @@ public final class SchedulerRoutes {
     return HttpResponse.json("The scheduler is created.");
   }
 
-  /** Keys in the body are percent-encoded. */
+  /** Reads a percent-encoded key from the body. */
   private static byte[] rawKey(Map<String, Object> body, String item) {
     Object text = body.get(item);
     return text == null ? new byte[0] : PercentEncoding.decode(text.toString());
   }
 
-  /** The ranges are given as two comma-separated lists of keys. */
+  /** Parses a job's ranges, which are given as two comma-separated lists of keys. */
   private static KeyRanges jobRanges(Map<String, Object> body) {
     String[] starts = Body.text(body, "start-key").split(",", -1);
     String[] ends = Body.text(body, "end-key").split(",", -1);
@@ -231,7 +231,7 @@ public final class SchedulerRoutes {
     return settings;
   }
 
-  /** For the balance-range scheduler, PD returns only the jobs. */
+  /** Returns a scheduler's settings. For the balance-range scheduler, PD returns only the jobs. */
   private static HttpResponse settings(LeaderSession session, HttpRequest request) {
     Map<String, Object> settings = settingsOf(session, request.pathParameter("name"));
     return HttpResponse.json(settings.getOrDefault(BalanceRangeScheduler.JOBS, settings));

@@ -43,9 +43,11 @@ final class SpooledBody extends OutputStream {
           () -> TempDirectory.create("rutile-http"), Share.PD_METADATA.bytes(), new AtomicLong());
 
   /**
-   * @param directories creates an empty private directory
-   * @param limitBytes the limit for all files together; a single body may exceed it if no other
-   *     body has a file
+   * The disk space for spooled bodies.
+   *
+   * @param directories a supplier of empty private directories
+   * @param limitBytes the limit on the total size of all files; a single body may exceed it if no
+   *     other body has a file
    */
   record Disk(Supplier<Path> directories, long limitBytes, AtomicLong usedBytes) {}
 
@@ -54,7 +56,9 @@ final class SpooledBody extends OutputStream {
   private @Nullable FileChannel file;
   private long fileBytes;
 
-  /** Kept because the JSON generator wraps the exceptions that a write throws. */
+  /**
+   * The error from a failed write, kept because the JSON generator wraps it in its own exception.
+   */
   private @Nullable HttpException refusal;
 
   private SpooledBody(Disk disk) {
@@ -62,7 +66,10 @@ final class SpooledBody extends OutputStream {
   }
 
   /**
-   * @throws HttpException with status 503 if the body needs a file and cannot have one
+   * Spools a streamed response.
+   *
+   * @throws HttpException with status 503 if the body needs a temporary file, and the limit is
+   *     reached or the file cannot be written
    */
   static HttpResponse of(HttpResponse streamed) {
     return of(streamed, DISK);

@@ -67,8 +67,8 @@ public final class StoreRoutes {
   }
 
   /**
-   * Applies to the stores with any of the given labels, or without labels to all current and future
-   * stores.
+   * Sets the limits of the stores with any of the given labels. If no labels are given, sets them
+   * for all current and future stores.
    */
   private static HttpResponse setLimits(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
@@ -89,7 +89,10 @@ public final class StoreRoutes {
     return HttpResponse.json("Set store limit successfully.");
   }
 
-  /** TiKV stores usually have no engine label. */
+  /**
+   * Whether the store has the label. TiKV stores match {@code engine=tikv}, although they usually
+   * have no engine label.
+   */
   private static boolean has(StoreInfo store, String key, String value) {
     return store.label(key).equals(value)
         || (key.equals("engine") && value.equals("tikv") && !store.isTiFlash());
@@ -105,7 +108,7 @@ public final class StoreRoutes {
     session.cluster().stores().setLimits(store.id(), change);
   }
 
-  /** A missing type sets both limits. */
+  /** Parses a store limit change. A missing type sets both limits. */
   private static UnaryOperator<StoreSettings> limits(Map<String, Object> body) {
     Double rate = "auto".equals(body.get("rate")) ? null : Body.decimal(body, "rate", -1);
     String type = String.valueOf(body.getOrDefault("type", "all"));

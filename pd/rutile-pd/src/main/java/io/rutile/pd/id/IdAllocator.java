@@ -29,7 +29,7 @@ public final class IdAllocator {
   /** IDs reserved by one write. */
   static final long STEP = 1000;
 
-  /** A thousand IDs a second, which is 250 splits. */
+  /** The assumed allocation rate: 1,000 IDs per second, enough for 250 splits. */
   static final long IDS_PER_DOWNTIME_MILLI = 1;
 
   static final long MARGIN = 10_000_000;
@@ -73,7 +73,7 @@ public final class IdAllocator {
     }
   }
 
-  /** Notes an ID that a store uses. Never blocks. */
+  /** Records an ID that a store uses. Never blocks. */
   public void observe(long id) {
     boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastAllocated.get());
     if (given || id > MAX_CREDIBLE) {
@@ -103,7 +103,7 @@ public final class IdAllocator {
     }
   }
 
-  /** Notes the IDs of a region and its peers. */
+  /** Records the IDs of a region and its peers. */
   public void observe(Region region) {
     long highest = region.getId();
     for (Peer peer : region.getPeersList()) {

@@ -158,7 +158,7 @@ public final class Keyspaces {
     }
   }
 
-  /** New keyspaces get IDs above this one. */
+  /** Makes new keyspaces get IDs above {@code id}. */
   public void skipTo(long id) {
     lock.lock();
     try {

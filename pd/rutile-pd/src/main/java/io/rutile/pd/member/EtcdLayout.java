@@ -27,8 +27,8 @@ public final class EtcdLayout {
   }
 
   /**
-   * Call before creating a cluster. Swapping the binary or the image of a running TiKV cluster
-   * would otherwise replace its PD with an empty one.
+   * Checks for etcd's log before a cluster is created. Swapping the binary or the image of a
+   * running TiKV cluster would otherwise replace its PD with an empty one.
    *
    * @throws MetaStoreException MEMBER if the directory holds the data of TiKV's PD
    */

@@ -32,7 +32,7 @@ public final class ForcedStart {
   }
 
   /**
-   * Call before the member creates or joins a cluster.
+   * Checks that the setting can be applied. Call before the member creates or joins a cluster.
    *
    * @throws io.rutile.meta.MetaStoreException MEMBER if the setting is on and the member has no
    *     data
@@ -44,7 +44,7 @@ public final class ForcedStart {
   }
 
   /**
-   * Call before the store is opened.
+   * Applies the setting if needed. Call before the store is opened.
    *
    * @throws io.rutile.meta.MetaStoreException MEMBER if this member has no state to continue from
    */

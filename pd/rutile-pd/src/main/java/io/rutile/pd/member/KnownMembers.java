@@ -37,7 +37,8 @@ public final class KnownMembers implements PeerTransport {
   }
 
   /**
-   * Whether the member has participated in its group. Its record gets client URLs only by doing so.
+   * Whether the member has participated in its Raft group. Its record has client URLs only if it
+   * has.
    */
   static boolean hasRun(MemberIdentity identity) {
     return identity.getContactsList().stream()

@@ -81,8 +81,9 @@ public final class LeaderCycle implements AutoCloseable {
   /**
    * The sources of a leader's data, besides the replicated store.
    *
-   * @param founding imports initial data, if there is any, into a store without a cluster ID
-   * @param stores queried by the first leader after a full restart, before it serves
+   * @param founding imports the initial data, if any, into a store that has no cluster ID
+   * @param stores the client with which the first leader after a full restart queries the stores
+   *     before it serves
    */
   public record Origins(long memberId, Consumer<MetaKv> founding, StoreCopies stores) {}
 
@@ -189,7 +190,10 @@ public final class LeaderCycle implements AutoCloseable {
     }
   }
 
-  /** Expected failures are retried. After any other failure, this member resigns. */
+  /**
+   * Runs a step and logs its failure. Expected failures are retried later; after any other failure,
+   * this member resigns.
+   */
   private void guarded(String failed, Runnable step) {
     try {
       step.run();

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a second cluster that was created by accident. If the first member of a cluster that grew
- * by joins restarts on an empty volume, it creates a new cluster, and notices only when the other
- * members connect to it.
+ * Stops a duplicate cluster that was created by accident. If the first member of a cluster that
+ * grew by joins restarts on an empty volume, it creates a new cluster, and notices only when the
+ * other members connect to it.
  *
  * <p>An unrelated cluster may list the same name and peer URL. So the member stops only if this
  * process created its cluster from scratch, and that cluster has no store and no other member.
@@ -51,7 +51,7 @@ public final class LoneFounder {
   }
 
   /**
-   * @throws MetaStoreException MEMBER if an earlier run was stopped
+   * @throws MetaStoreException MEMBER if an earlier run left the marker file
    */
   public void requireUnmarked() {
     if (Directories.mayExist(marker)) {
@@ -79,7 +79,10 @@ public final class LoneFounder {
     }
   }
 
-  /** Call when the store has stopped, before the process exits. Blocks. */
+  /**
+   * Creates the marker file if this guard stopped the store. Call it after the store has stopped
+   * and before the process exits. Blocks.
+   */
   public void onStopped() {
     if (!stopping) {
       return;

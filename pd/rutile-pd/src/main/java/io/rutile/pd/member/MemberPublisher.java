@@ -62,7 +62,9 @@ public final class MemberPublisher implements AutoCloseable {
         .orElse(MemberRecord.getDefaultInstance());
   }
 
-  /** Publishing such a record leaves the recorded peer URLs unchanged. */
+  /**
+   * Clears a record's peer URLs. Publishing such a record leaves the recorded peer URLs unchanged.
+   */
   private static MemberRecord withoutPeerUrls(MemberRecord member) {
     return member.toBuilder().clearPeerUrls().build();
   }
@@ -97,8 +99,8 @@ public final class MemberPublisher implements AutoCloseable {
   }
 
   /**
-   * Makes one attempt, if one is needed and possible. An initial member with an empty log waits,
-   * because the others treat its record as proof that its log has entries.
+   * Tries once to publish the record, if that is needed and possible. An initial member with an
+   * empty log waits, because the others treat its record as proof that its log has entries.
    */
   public CompletionStage<Void> publish() {
     Leadership now = store.leadership();

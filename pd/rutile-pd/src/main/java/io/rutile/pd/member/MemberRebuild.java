@@ -59,7 +59,7 @@ public final class MemberRebuild {
   /**
    * The member's configuration.
    *
-   * @param seeds member URLs, in case the files list none
+   * @param seeds URLs of other members, in case the files list none
    */
   public record Self(Path directory, String name, String peerUrl, List<String> seeds) {}
 
@@ -70,7 +70,7 @@ public final class MemberRebuild {
   private final MessageFile<MemberIdentity> identityFile;
   private final MessageFile<MemberIdentity> removingFile;
 
-  /** Null if it cannot be read. */
+  /** The stored identity, or null if it cannot be read. */
   private final @Nullable MemberIdentity identity;
 
   /** The members listed in the files. */

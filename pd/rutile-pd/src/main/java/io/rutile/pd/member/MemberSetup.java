@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * initial-cluster}, and a joining member gets them from the cluster. After a restart, the identity
  * file takes precedence over the flags.
  *
- * @param groupId distinguishes this group's messages from another's
+ * @param groupId the ID that distinguishes this Raft group's messages from another's
  * @param founding the store's initial state, used if it has no data yet
  */
 public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
@@ -62,8 +62,8 @@ public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
   }
 
   /**
-   * Several initial members must agree on their IDs without communicating. A single member's ID is
-   * random.
+   * Returns the initial members. Several members derive their IDs from the flags, because they must
+   * agree without communicating. A single member's ID is random.
    */
   private static List<MemberRecord> founders(Flags flags, @Nullable MemberIdentity known) {
     if (flags.initialCluster().size() > 1) {

@@ -18,7 +18,7 @@ public final class KeyDigits {
 
   private KeyDigits() {}
 
-  /** If a key exists under two names, the more recently modified value wins. */
+  /** Renames the keys. If a key exists under two names, the more recently modified value wins. */
   public static void migrate(MetaKv meta, MetaPaths paths) {
     int moved = 0;
     for (String prefix : paths.numberedPrefixes()) {

@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
  * while there was no leader, and reports nothing twice.
  *
  * @param storeStarts the start time of each store by ID, in Unix seconds
- * @param garbageSinceMillis see {@link GcStatus#finding}
+ * @param garbageSinceMillis the time of the first transactional write since the safe point last
+ *     advanced, or 0 if there was none
  */
 record Baseline(Map<Long, Long> storeStarts, long safePointMillis, long garbageSinceMillis) {
   static final String KEY = StoredLog.ROOT + "baseline";
@@ -33,7 +34,7 @@ record Baseline(Map<Long, Long> storeStarts, long safePointMillis, long garbageS
         since == 0 && written ? nowMillis : since);
   }
 
-  /** The stores that have started or left since this baseline. */
+  /** Returns events for the stores that have started or been removed since this baseline. */
   List<Event> storeEvents(List<StoreInfo> stores, long nowMillis) {
     List<Event> events = new ArrayList<>();
     for (StoreInfo store : stores) {

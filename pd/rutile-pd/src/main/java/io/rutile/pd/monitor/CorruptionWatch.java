@@ -14,7 +14,10 @@ import java.util.Set;
 final class CorruptionWatch {
   private static final long MEMORY_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
 
-  /** Longer than a repair takes to remove its next replica, unless PD refuses the removal. */
+  /**
+   * How long corruption may last before the repair counts as stuck. A repair removes its next
+   * replica sooner, unless PD rejects the removal.
+   */
   private static final long STUCK_TICKS = Duration.ofMinutes(5).dividedBy(Probe.TICK);
 
   private static final int CAUSES_MAX = 8;
@@ -32,8 +35,8 @@ final class CorruptionWatch {
   private long soundTicks = MEMORY_TICKS;
 
   /**
-   * @param replicas how many the store's last heartbeat listed as corrupt
-   * @param reported the causes in its vitals
+   * @param replicas the number of replicas that the store's last heartbeat listed as corrupt
+   * @param reported the causes of corruption in the store's vitals
    */
   void tick(int replicas, List<String> reported) {
     boolean corrupt = replicas > 0 || !reported.isEmpty();
@@ -60,7 +63,7 @@ final class CorruptionWatch {
     return soundTicks < MEMORY_TICKS ? State.REPAIRED : State.NONE;
   }
 
-  /** Marks a store that replaces a corrupt one as suspect. */
+  /** Marks this store as suspect, because it replaces a corrupt store. */
   void inherit() {
     soundTicks = 0;
   }

@@ -2,7 +2,7 @@ package io.rutile.pd.monitor;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Gets a small page from a store or another member without blocking. */
+/** Fetches a small HTTP response from a store or another member without blocking. */
 @FunctionalInterface
 public interface Fetcher {
   record Reply(int status, byte[] body) {}

@@ -7,8 +7,8 @@ import java.util.Locale;
 /**
  * A problem and the advice for it. The JSON of this record is a public API.
  *
- * @param subject distinguishes findings of one kind: a store ID, a member or a task; may be empty
- * @param advice marks commands and settings with backticks; it contains no text from users
+ * @param subject the store ID, member or task that distinguishes findings of one kind; may be empty
+ * @param advice what to do, with commands and settings in backticks; contains no user-supplied text
  * @param details further lines, such as errors that stores reported
  * @param regions the number of affected regions
  * @param ranges the first few affected key ranges
@@ -27,7 +27,7 @@ public record Finding(
   static final Comparator<Finding> WORST_FIRST =
       Comparator.comparing(Finding::severity).thenComparing(Finding::kind);
 
-  /** In the order in which findings of one severity are listed. */
+  /** The type of a problem. Findings of equal severity are listed in this order. */
   public enum Kind {
     PD_NO_LEADER,
     REGIONS_UNAVAILABLE,
@@ -58,7 +58,7 @@ public record Finding(
     }
   }
 
-  /** Worst first. */
+  /** The severity of a problem, most severe first. */
   public enum Severity {
     /** Requests fail, or recent writes are not being backed up. */
     CRITICAL,

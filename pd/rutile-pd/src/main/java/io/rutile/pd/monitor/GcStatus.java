@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasTidb whether a TiDB server is registered
  */
 record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean hasTidb) {
-  /** Six of TiDB's GC rounds. */
+  /** How long GC may make no progress before it counts as stalled: six of TiDB's GC rounds. */
   static final long STALL_MILLIS = TimeUnit.HOURS.toMillis(1);
 
   private static final int NAME_CHARS = 200;
@@ -43,8 +43,10 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean h
   }
 
   /**
-   * @param garbageSinceMillis the first transactional write since the safe point last advanced; 0
-   *     for none
+   * Returns a finding if GC is blocked or stalled.
+   *
+   * @param garbageSinceMillis the time of the first transactional write since the safe point last
+   *     advanced, or 0 if there was none
    */
   Optional<Finding> finding(long garbageSinceMillis, long nowMillis) {
     long heldMillis = blocker == null ? 0 : nowMillis - TimeStamp.physicalMillis(blocker.ts());

@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Produces a {@link Diagnosis} every {@link Probe#TICK}, during one leadership. It waits for no
- * server and no disk, and its cost does not depend on how many pages are open.
+ * Produces a {@link Diagnosis} every {@link Probe#TICK}, during one leader term. It never blocks on
+ * a server or a disk, and its cost does not depend on how many dashboards are open.
  *
  * <p>Owned by: its thread. Any thread may read the results.
  */
@@ -58,7 +58,7 @@ final class HealthCheck {
   private volatile Diagnosis diagnosis;
 
   /**
-   * @param garbageSinceMillis see {@link GcStatus#finding}
+   * @param garbageSinceMillis supplies the argument of the same name for {@link GcStatus#finding}
    */
   HealthCheck(
       LeaderSession session,
@@ -229,7 +229,10 @@ final class HealthCheck {
         .toList();
   }
 
-  /** Clients write the keys that these checks read. A corrupt one must not hide other findings. */
+  /**
+   * Runs a check, and turns its failure into a finding. Clients write the keys that these checks
+   * read, and a corrupt key must not hide other findings.
+   */
   private static List<Finding> guarded(String what, Supplier<List<Finding>> check) {
     try {
       return check.get();

@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The state of a log backup task, from the keys that stores and BR keep in PD. Of the task's
- * definition, which holds credentials, only the start ts is used.
+ * The state of a log backup task, from the keys that stores and BR keep in PD. Only the start ts is
+ * taken from the task's definition, which also holds credentials.
  *
- * @param checkpointMillis how far a restore can go; 0 before the first checkpoint
+ * @param checkpointMillis the latest restorable time, or 0 before the first checkpoint
  */
 public record LogBackupTask(
     String name, boolean paused, long startMillis, long checkpointMillis, List<StoreError> errors) {
@@ -58,7 +58,7 @@ public record LogBackupTask(
     return global == null ? 0 : Math.min(stored, MetaKv.number(global));
   }
 
-  /** 0 if the definition is corrupt. */
+  /** The task's start time, or 0 if its definition is corrupt. */
   private static long startMillis(KeyValue info) {
     try {
       return TimeStamp.physicalMillis(StreamBackupTaskInfo.parseFrom(info.getValue()).getStartTs());
@@ -79,7 +79,8 @@ public record LogBackupTask(
   }
 
   /**
-   * The lag is checked here as well as on the stores, since a store that is down reports nothing.
+   * Returns a finding if the task is stopped, paused, failing or lagging. The lag is checked here
+   * as well as on the stores, since a store that is down reports nothing.
    *
    * @param lagLimitMillis the lag to expect from regular flushes
    */

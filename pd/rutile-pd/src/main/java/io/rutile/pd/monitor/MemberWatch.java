@@ -11,7 +11,10 @@ import java.util.Map;
 
 /** Probes the other PD members. Owned by: the health check's thread. */
 final class MemberWatch {
-  /** Half a minute of replies, which is longer than a restart takes to catch up. */
+  /**
+   * The number of consecutive not-ready replies before a member is reported. That takes half a
+   * minute, longer than a restarted member needs to catch up.
+   */
   static final int UNREADY_REPLIES = 30;
 
   /** One member's readiness, from its replies. */
@@ -24,7 +27,9 @@ final class MemberWatch {
       this.probe = probe;
     }
 
-    /** A release without the readiness page answers 404. */
+    /**
+     * Records a reply. A release without the readiness endpoint returns 404, which counts as ready.
+     */
     boolean take(Fetcher.Reply reply) {
       unreadyReplies = reply.status() >= 500 ? unreadyReplies + 1 : 0;
       reason = new String(reply.body(), StandardCharsets.UTF_8).strip();

@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 public final class Monitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
 
-  /** A leader whose lease has lapsed may resume the same session, so its state is kept a while. */
+  /**
+   * How long a term's state is kept without a session. A leader whose lease has lapsed may resume
+   * the same session.
+   */
   private static final int LEASE_LAPSE_TICKS = 60;
 
   private record Term(LeaderSession session, HealthCheck check, Recorder recorder) {}
@@ -41,7 +44,7 @@ public final class Monitor implements AutoCloseable {
   private int ticksWithoutSession;
 
   /**
-   * @param sessions the current session, null while this member does not lead
+   * @param sessions supplies the current session, or null while this member is not the leader
    */
   public Monitor(Supplier<@Nullable LeaderSession> sessions, Servers servers, Clock clock) {
     this.sessions = sessions;
@@ -65,7 +68,7 @@ public final class Monitor implements AutoCloseable {
         .orElseGet(() -> Diagnosis.pending(clock.wallMillis()));
   }
 
-  /** The first regions that a finding of this kind is about. */
+  /** The IDs of the first regions affected by a finding of this kind. */
   public List<Long> regionIds(LeaderSession session, Finding.Kind kind) {
     return termOf(session)
         .flatMap(current -> current.check.survey())

@@ -12,15 +12,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Polls one URL, with at most one request in flight.
  *
- * <p>Silence is counted in ticks, not read from a clock. When PD itself is paused or starved of CPU
- * it does not tick, so it does not blame other servers for the time that it missed.
+ * <p>The time without a response is counted in ticks, not read from a clock. When PD itself is
+ * paused or starved of CPU it does not tick, so that time does not count against other servers.
  *
  * <p>Owned by: the health check's thread.
  */
 final class Probe {
   static final Duration TICK = Duration.ofMillis(500);
 
-  /** Three seconds. A request has been outstanding for at least two of them. */
+  /**
+   * The ticks without a response after which a server counts as unresponsive: three seconds, with a
+   * request outstanding for at least two of them.
+   */
   static final int SILENT_TICKS = 6;
 
   private static final String NO_ANSWER = "no answer";
@@ -37,9 +40,9 @@ final class Probe {
   }
 
   /**
-   * Sends a request or collects its reply, so a healthy server is asked every other tick.
+   * Sends a request or collects its reply, so a healthy server is probed every other tick.
    *
-   * @param receiver returns whether the reply came from the expected server
+   * @param receiver handles the reply, and returns whether it came from the expected server
    */
   void tick(Predicate<Reply> receiver) {
     silentTicks++;
@@ -71,7 +74,7 @@ final class Probe {
     return silentTicks;
   }
 
-  /** Why the server is silent. */
+  /** Describes why the probe is failing. */
   String failure() {
     return "GET " + url + ": " + failure;
   }

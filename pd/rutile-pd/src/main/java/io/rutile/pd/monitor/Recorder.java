@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Records the charts and the timeline during one leadership. It waits for stores and for PD's disk,
- * which is why it does not share the health check's thread.
+ * Records the charts and the timeline during one leader term. It blocks on stores and on PD's disk,
+ * so it does not share the health check's thread.
  *
  * <p>Owned by: its thread. Any thread may read the results.
  */
@@ -69,7 +69,7 @@ final class Recorder {
     return baseline.garbageSinceMillis();
   }
 
-  /** One round, every {@link LoadHistory#INTERVAL}. */
+  /** Records one sample. Called every {@link LoadHistory#INTERVAL}. */
   void record(Optional<RegionSurvey> survey) {
     if (!session.isBootstrapped()) {
       return;

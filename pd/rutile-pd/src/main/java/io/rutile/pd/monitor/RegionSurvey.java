@@ -29,10 +29,10 @@ import java.util.stream.Collectors;
  */
 final class RegionSurvey {
   /**
-   * What the probes have found.
+   * The outages that the probes have found.
    *
-   * @param lostStores stores whose replicas cannot help to commit a write
-   * @param leaderless for each store, the regions whose replica there knows no leader
+   * @param lostStores stores whose replicas cannot acknowledge writes
+   * @param leaderless for each store, the regions whose replica on it knows no leader
    */
   record Outages(Set<Long> lostStores, Map<Long, Set<Long>> leaderless) {}
 
@@ -135,7 +135,7 @@ final class RegionSurvey {
     return underReplicated.count();
   }
 
-  /** The first regions that a finding of this kind is about. */
+  /** The IDs of the first regions affected by a finding of this kind. */
   List<Long> regionIds(Kind kind) {
     Map<Kind, List<RegionTally>> tallies =
         Map.of(

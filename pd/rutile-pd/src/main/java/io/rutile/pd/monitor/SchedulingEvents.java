@@ -21,8 +21,10 @@ final class SchedulingEvents {
   private Set<Operator> reported = Set.of();
 
   /**
+   * Returns the events since the previous call.
+   *
    * @param running the operators in flight, as of {@code regions}
-   * @param ended the operators that PD still remembers, as of {@code regions}
+   * @param ended the finished operators that PD still keeps, as of {@code regions}
    */
   List<Event> since(
       RegionImage regions, List<Operator> running, List<Operator> ended, long nowMillis) {
@@ -46,7 +48,7 @@ final class SchedulingEvents {
     return events;
   }
 
-  /** Leader changes that no operator asked for. */
+  /** Returns an event for the leader changes that no operator caused. */
   private List<Event> elections(RegionImage regions, Set<Long> scheduled, long nowMillis) {
     List<Long> oldStores = new ArrayList<>();
     regions

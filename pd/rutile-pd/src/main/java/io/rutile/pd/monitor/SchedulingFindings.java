@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Describes removals, repairs and other long work on stores: the time left, or the obstacle. */
+/**
+ * Builds findings for removals, repairs and other long operations on stores, with the remaining
+ * time or the reason for a stall.
+ */
 final class SchedulingFindings {
   private SchedulingFindings() {}
 

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * @param self the name of this member
  */
 public record Servers(Fetcher fetcher, String scheme, String self, Supplier<List<Member>> members) {
-  /** Empty for a store without a status port. */
+  /** The base URL of a store's status port, or empty if it has none. */
   String statusUrl(StoreInfo store) {
     String address = store.meta().getStatusAddress();
     return address.isEmpty() ? "" : scheme + "://" + address;

@@ -5,14 +5,14 @@ import java.util.Locale;
 /** A store's current health. PD's own store states take 20 seconds or more to change. */
 public enum StoreCondition {
   UP,
-  /** It has not reported to this PD leader yet. */
+  /** The store has not reported to this PD leader yet. */
   UNKNOWN,
   DISK_SLOW,
   DISK_STALLED,
   STARTING,
   DOWN;
 
-  /** Whether its replicas cannot help to commit a write. */
+  /** Whether the store's replicas cannot acknowledge writes. */
   boolean isLost() {
     return this == DISK_STALLED || this == STARTING || this == DOWN;
   }

@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 
 /** Builds the findings about one store. */
 final class StoreFindings {
-  /** Longer than retries can delay a heartbeat. */
+  /**
+   * The clock skew at which a store is reported. It exceeds any delay that retries add to a
+   * heartbeat.
+   */
   private static final long SKEW_MILLIS = 60_000;
 
   private final StoreWatch watch;
@@ -168,7 +171,7 @@ final class StoreFindings {
         .withDetails(List.of("The latest was " + description + "."));
   }
 
-  /** Compares the time at which the last heartbeat was sent with that at which it arrived. */
+  /** Detects clock skew by comparing the send and arrival times of the last heartbeat. */
   private Optional<Finding> clockSkew() {
     long sentMillis = TimeUnit.SECONDS.toMillis(store.stats().getInterval().getEndTimestamp());
     long aheadMillis = sentMillis - TimeUnit.NANOSECONDS.toMillis(store.meta().getLastHeartbeat());

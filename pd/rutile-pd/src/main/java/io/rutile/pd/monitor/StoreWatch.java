@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 final class StoreWatch {
   private static final long DISCONNECT_TICKS = StoreInfo.DISCONNECT_NANOS / Probe.TICK.toNanos();
 
-  /** One heartbeat with a high slow score may have caught a brief stall. */
+  /**
+   * The consecutive slow heartbeats after which a disk counts as slow. A single one may be due to a
+   * brief stall.
+   */
   private static final int SLOW_HEARTBEATS = 2;
 
   private final @Nullable Probe probe;
@@ -38,8 +41,8 @@ final class StoreWatch {
   private boolean probeIsBlind;
 
   /**
-   * @param statusUrl empty for a store without a status port
-   * @param isNew whether it first registered with this PD leader
+   * @param statusUrl the URL of the store's status port, or empty if it has none
+   * @param isNew whether the store first registered with this PD leader
    */
   StoreWatch(StoreInfo store, Fetcher fetcher, String statusUrl, boolean isNew) {
     this.store = store;
@@ -139,17 +142,17 @@ final class StoreWatch {
     return hasAnswered;
   }
 
-  /** Whether it sends heartbeats, but its status port has long been unreachable. */
+  /** Whether the store sends heartbeats, but its status port has long been unreachable. */
   boolean isStatusPortBlocked() {
     return probe != null && probeIsBlind && probeSilence() >= DISCONNECT_TICKS;
   }
 
-  /** Whether it has long been answering probes without sending a heartbeat. */
+  /** Whether the store has long been answering probes without sending a heartbeat. */
   boolean lacksHeartbeats() {
     return ticks - Math.max(heartbeatTick, servingSinceTick) > DISCONNECT_TICKS;
   }
 
-  /** Why the probe is silent; empty without a status port. */
+  /** Describes why the probe is failing; empty if the store has no status port. */
   List<String> probeFailure() {
     return probe == null ? List.of() : List.of(probe.failure());
   }

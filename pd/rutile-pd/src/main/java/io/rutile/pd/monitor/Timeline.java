@@ -8,7 +8,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.stream.Stream;
 
 /**
- * The cluster's events. Operators have a log of their own, so that a rebalance does not push a
+ * The cluster's events. Operator events have a separate log, so that a rebalance does not push a
  * restart out of the history.
  *
  * <p>Any thread may add an event; the recorder's thread flushes them.
@@ -23,7 +23,9 @@ public final class Timeline {
 
   Timeline() {}
 
-  /** Newest first, from this member's copy: it works without a leader. */
+  /**
+   * Returns the events, newest first. It reads this member's replica, so it works without a leader.
+   */
   public static List<Event> read(MetaKv meta) {
     return Stream.concat(CLUSTER.read(meta).stream(), OPERATORS.read(meta).stream())
         .sorted(Comparator.comparingLong(Event::millis))
@@ -31,7 +33,7 @@ public final class Timeline {
         .reversed();
   }
 
-  /** Drops the event if too many are waiting to be written. */
+  /** Queues an event, or drops it if too many are waiting to be written. */
   void add(Event event) {
     pending.offer(event);
   }

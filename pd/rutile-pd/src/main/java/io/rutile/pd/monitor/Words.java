@@ -11,12 +11,12 @@ final class Words {
 
   private Words() {}
 
-  /** "1 region is" or "1,200 regions are". */
+  /** Formats a count, such as "1 region is" or "1,200 regions are". */
   static String count(long count, String singular, String plural) {
     return Texts.format("%,d %s", count, count == 1 ? singular : plural);
   }
 
-  /** "store 4" or "stores 4, 5 and 6". */
+  /** Formats store IDs, such as "store 4" or "stores 4, 5 and 6". */
   static String stores(Collection<Long> ids) {
     List<String> names = ids.stream().sorted().map(String::valueOf).toList();
     if (names.size() == 1) {
@@ -27,7 +27,7 @@ final class Words {
     return "stores " + String.join(", ", names.subList(0, listed)) + " and " + rest;
   }
 
-  /** In the largest unit of which there are at least two. */
+  /** Formats a duration in the largest unit that gives a value of at least 2. */
   static String duration(long millis) {
     Duration time = Duration.ofMillis(Math.max(0, millis));
     if (time.toDays() >= 2) {

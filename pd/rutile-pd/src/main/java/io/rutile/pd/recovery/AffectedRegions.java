@@ -63,7 +63,7 @@ final class AffectedRegions {
     return Numbers.getLong(Arrays.copyOf(key, TABLE_KEY_LENGTH), 1) ^ Long.MIN_VALUE;
   }
 
-  /** The boundaries of raw data are not encoded. */
+  /** Decodes a region boundary. RawKV boundaries are not encoded, and are returned unchanged. */
   private static byte[] plain(byte[] encoded) {
     try {
       return MemComparable.decode(encoded);

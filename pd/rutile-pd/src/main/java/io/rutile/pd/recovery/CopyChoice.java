@@ -58,7 +58,7 @@ final class CopyChoice {
     });
   }
 
-  /** The result is in key order. */
+  /** Selects a source for every key in the gaps, and returns the sources in key order. */
   List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
     List<Copy> ranked =
         copies.stream()
@@ -115,7 +115,7 @@ final class CopyChoice {
     return ranges;
   }
 
-  /** Describes each corrupt copy that is passed over for an older one. */
+  /** Describes each corrupt copy that is skipped in favor of an older one. */
   List<String> sacrifices(List<KeyRange> gaps, List<Copy> copies) {
     List<Copy> corrupt =
         copies.stream()
@@ -136,7 +136,7 @@ final class CopyChoice {
     return lines.stream().distinct().toList();
   }
 
-  /** A line of the plan. */
+  /** Formats a source as a line of the recovery plan. */
   String describe(RangeSource source) {
     StringBuilder line = new StringBuilder(source.describe());
     KeyRange range = source.range();
@@ -152,7 +152,7 @@ final class CopyChoice {
     return line.toString();
   }
 
-  /** Breaks ties between stores; lower is better. */
+  /** A penalty that breaks ties between stores; lower is better. */
   int unfitness(long store, KeyRange range) {
     return (isQuarantined(store, range) ? 2 : 0) + (health(store).full ? 1 : 0);
   }

@@ -22,7 +22,10 @@ final class DryRun {
     this.gaps = first.gaps();
   }
 
-  /** Adds a round, and returns whether regions still have time to recover on their own. */
+  /**
+   * Adds a round, and returns whether any region is still within its grace period to recover on its
+   * own.
+   */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
     recoverable.retainAll(survey.recoverable());
     KeyRanges earlier = new KeyRanges(gaps);

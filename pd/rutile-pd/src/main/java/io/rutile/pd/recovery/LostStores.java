@@ -8,12 +8,14 @@ import java.util.TreeSet;
 
 /** Determines which stores a recovery treats as failed. Stateless. */
 final class LostStores {
-  /** Time for a running store to find a new PD leader. */
+  /** The time that a running store is given to find a new PD leader. */
   private static final long RECONNECT_NANOS = 60_000_000_000L;
 
   private LostStores() {}
 
   /**
+   * Returns the failed stores.
+   *
    * @param leadingNanos how long this member has been the leader
    * @throws RecoveryException if the request is unsafe
    */
@@ -27,8 +29,8 @@ final class LostStores {
   }
 
   /**
-   * A rebuilding store never sends a recovery report. If it were named as failed, its heartbeat
-   * would abort the recovery.
+   * Rejects the request if a store is rebuilding, because such a store never sends a recovery
+   * report. If it were listed as failed, its heartbeat would abort the recovery.
    */
   private static void checkNoneRebuilding(ClusterImage image) {
     for (StoreInfo store : image.liveStores()) {

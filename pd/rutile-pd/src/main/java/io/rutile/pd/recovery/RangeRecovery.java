@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Decides the steps of one recovery by key range. See {@code specs/RangeRecovery.tla}.
  *
  * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
- * its log and keeps its rows as a remnant. Once a range has no peers left, each of its keys gets a
- * new region on the store with the {@linkplain CopyChoice best} remnant. No step deletes rows, and
+ * its log and keeps its data as a remnant. Once a range has no peers left, each of its keys gets a
+ * new region on the store with the {@linkplain CopyChoice best} remnant. No step deletes data, and
  * each step depends only on the latest reports, so an interrupted recovery can simply be run again.
  *
  * <p>A region that has a quorum gets time to elect a leader, finish a merge or bring a lagging
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class RangeRecovery {
-  /** Longer than the longest election timeout. */
+  /** The time that a region gets to recover on its own. It exceeds the longest election timeout. */
   static final long GRACE_NANOS = 30_000_000_000L;
 
   /** Bounds a heartbeat response, and the work that one step gives a store. */
@@ -45,7 +45,7 @@ final class RangeRecovery {
    */
   static final long VERSION_MARGIN = 1000;
 
-  /** What the stores do next; without plans, they only report again. */
+  /** The next step of the stores. A store without a plan only reports again. */
   record Step(RecoveryStage stage, Map<Long, RecoveryPlan> plans) {}
 
   private static final Step WAIT = new Step(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
@@ -63,12 +63,15 @@ final class RangeRecovery {
     this.affected = affected;
   }
 
-  /** TiKV, TiFlash and earlier releases support only force leaders. */
+  /**
+   * Whether all stores can recover by key range. TiKV, TiFlash and earlier releases support only
+   * force leaders.
+   */
   static boolean isSupported(Map<Long, StoreReport> reports) {
     return reports.values().stream().allMatch(StoreReport::hasRanges);
   }
 
-  /** Why no plan can be made from these reports; null if one can. */
+  /** Returns why no plan can be made from these reports, or null if one can. */
   static @Nullable String obstacle(Map<Long, StoreReport> reports) {
     for (var report : reports.entrySet()) {
       if (report.getValue().getRanges().getRecordsCorrupt()) {
@@ -86,7 +89,9 @@ final class RangeRecovery {
     return awaited;
   }
 
-  /** Whether regions are still within their time to recover by themselves. Call once a step. */
+  /**
+   * Whether any region is still within its grace period to recover on its own. Call once per step.
+   */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
     awaited = survey.occupants();
     // Restart the grace period of a region that has just stopped working, so that time spent
@@ -125,7 +130,7 @@ final class RangeRecovery {
     return build(plans);
   }
 
-  /** Where each lost range would come from, if all its peers stopped now. */
+  /** Describes the source of each lost range, if all its peers stopped now. */
   List<String> preview(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     return choice.choose(gaps, copies(reports)).stream().map(choice::describe).toList();
   }

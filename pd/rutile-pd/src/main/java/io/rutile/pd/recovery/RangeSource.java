@@ -60,7 +60,7 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
     return sources;
   }
 
-  /** The new region, with one voter. A range in flashback stays in it. */
+  /** Builds the new region, with one voter. A range in the flashback state stays in that state. */
   Region region(long storeId, long version, LongSupplier ids) {
     return (copy == null ? Region.newBuilder() : copy.rows().getRegion().toBuilder())
         .setId(ids.getAsLong())

@@ -29,7 +29,7 @@ final class RangeSurvey {
   private final Map<Long, List<Long>> stranded = new TreeMap<>();
   private final Set<Long> recoverable = new TreeSet<>();
 
-  /** Peers whose rows are not remnants yet. */
+  /** The regions of peers in the gaps whose data has not become a remnant yet. */
   private final List<Region> occupants = new ArrayList<>();
 
   RangeSurvey(Map<Long, StoreReport> reports) {
@@ -71,7 +71,7 @@ final class RangeSurvey {
   }
 
   /**
-   * The members that need a snapshot, or that have missed a split and so hold rows in an unserved
+   * The members that need a snapshot, or that have missed a split and so hold data in an unserved
    * range.
    */
   private List<Long> behind(ReportedPeer leader) {
@@ -156,7 +156,7 @@ final class RangeSurvey {
     return vacant.all();
   }
 
-  /** By region, the stores whose peers have to stop. */
+  /** The stores whose peers must be stopped, keyed by region ID. */
   Map<Long, List<Long>> stranded() {
     return stranded;
   }

@@ -23,6 +23,6 @@ public interface RecoveryCluster {
   /** Drops the region map, because recovered regions may report epochs that look stale. */
   void forgetRegions();
 
-  /** See {@link RecoveryGaps}. */
+  /** Records that a range may have lost committed writes; see {@link RecoveryGaps}. */
   void recordGap(KeyRange range);
 }

@@ -23,7 +23,7 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
   private static final String CHECKPOINTS = "/tidb/br-stream/checkpoint/";
 
   /**
-   * @param range encoded keys
+   * @param range the range, in encoded keys
    */
   public void record(KeyRange range) {
     long now = timestamps.getAsLong();
@@ -50,7 +50,7 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
     return stored == null ? startTs(task) : MetaKv.number(stored);
   }
 
-  /** A corrupt task must not stop the recovery. */
+  /** The task's start ts, or 0 if the task is corrupt, which must not stop the recovery. */
   private static long startTs(KeyValue task) {
     try {
       return StreamBackupTaskInfo.parseFrom(task.getValue()).getStartTs();

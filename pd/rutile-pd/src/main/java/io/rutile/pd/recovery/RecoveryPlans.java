@@ -99,7 +99,10 @@ final class RecoveryPlans {
     return builder.build();
   }
 
-  /** A store exits force leader if its plan has no such section, so every store gets one. */
+  /**
+   * Gives every store a force-leader section, because a store exits force leader if its plan has
+   * none.
+   */
   private void keepForcedLeaders() {
     for (long store : survey.stores()) {
       if (!of(store).hasForceLeader()) {
@@ -109,8 +112,8 @@ final class RecoveryPlans {
   }
 
   /**
-   * Has force leaders demote the failed voters. Also tombstones the peers of superseded regions
-   * that have no quorum to remove them, unless they hold the last copy of some keys.
+   * Plans the demotion of failed voters by force leaders. Also tombstones the peers of superseded
+   * regions that have no quorum to remove them, unless they hold the last copy of some keys.
    */
   static Map<Long, RecoveryPlan> demotions(RecoverySurvey survey, AffectedRegions affected) {
     RecoveryPlans builder = new RecoveryPlans(survey);
@@ -202,7 +205,7 @@ final class RecoveryPlans {
     }
   }
 
-  /** Has stores that still have force leaders exit that state. */
+  /** Plans the exit from force leader on the stores that still have any. */
   static Map<Long, RecoveryPlan> exits(RecoverySurvey survey) {
     RecoveryPlans builder = new RecoveryPlans(survey);
     for (List<ReportedPeer> peers : survey.allPeers()) {

@@ -33,7 +33,7 @@ final class RecoverySurvey {
   private final List<ReportedPeer> outdated;
 
   /**
-   * @param reports one from every live store
+   * @param reports the report of every live store
    * @param failedStore whether a store is lost
    * @param columnarStore whether a store runs TiFlash, whose peers cannot lead
    */
@@ -77,7 +77,10 @@ final class RecoverySurvey {
     return latest;
   }
 
-  /** Candidates arrive newest first, so one that overlaps an existing entry is stale. */
+  /**
+   * Adds a candidate unless it overlaps an existing entry. Candidates arrive newest first, so an
+   * overlapping one is stale.
+   */
   private void insert(ReportedPeer candidate) {
     byte[] start = candidate.region().getStartKey().toByteArray();
     byte[] end = candidate.region().getEndKey().toByteArray();

@@ -64,8 +64,8 @@ final class RemnantRelease {
 
   /**
    * Whether a recovered region still has only one voter. Only its first snapshot proves that all
-   * its rows can be read, so the remnant is kept until then. A quarantined remnant is exempt,
-   * because it may be blocking that snapshot; in that case {@link CopyChoice} has verified the rows
+   * its data can be read, so the remnant is kept until then. A quarantined remnant is exempt,
+   * because it may be blocking that snapshot; in that case {@link CopyChoice} has verified the data
    * instead.
    */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {

@@ -26,7 +26,9 @@ record ReportedPeer(long storeId, PeerReport report) {
     return region().getPeersCount() > 0;
   }
 
-  /** Whether this is that member of its region, and not an earlier peer on the same store. */
+  /**
+   * Whether this peer is {@code member}, and not an earlier peer of the region on the same store.
+   */
   boolean is(Peer member) {
     return member.getStoreId() == storeId
         && region().getPeersList().stream().anyMatch(own -> own.getId() == member.getId());
@@ -80,7 +82,10 @@ record ReportedPeer(long storeId, PeerReport report) {
     return report.getRaftState().getHardState().getCommit();
   }
 
-  /** A peer that applied a snapshot may have applied more than its log holds. */
+  /**
+   * The higher of the last log index and the applied index. A peer that applied a snapshot may have
+   * applied more than its log holds.
+   */
   private long reach() {
     return Long.compareUnsigned(lastIndex(), report.getAppliedIndex()) >= 0
         ? lastIndex()

@@ -98,7 +98,10 @@ public final class UnsafeRecovery {
   /** Null before the first reports, and in a mixed cluster. */
   private @Nullable RangeRecovery ranges;
 
-  /** The corrupt copies that the last dry run, or a failed run since, has warned of. */
+  /**
+   * The corrupt copies that the operator was warned about by the last dry run, or by a failed run
+   * since.
+   */
   private final Set<String> warned = new HashSet<>();
 
   private boolean dryRun;
@@ -113,8 +116,8 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Splits are refused during a recovery, but not during a dry run, which may wait a long time for
-   * an unresponsive store.
+   * Whether splits are rejected. They are during a recovery, but not during a dry run, which may
+   * wait a long time for an unresponsive store.
    */
   public boolean refusesSplits() {
     lock.lock();
@@ -237,7 +240,10 @@ public final class UnsafeRecovery {
     }
   }
 
-  /** The remnants of a heartbeat that its store may delete; none while they may be needed. */
+  /**
+   * Returns the remnants in a heartbeat that the store may delete. None are released while a
+   * recovery may need them.
+   */
   public ReleasedRemnants release(StoreHeartbeatRequest heartbeat) {
     return heartbeat.getRemnantsCount() == 0 || isRunning()
         ? ReleasedRemnants.getDefaultInstance()
@@ -340,7 +346,7 @@ public final class UnsafeRecovery {
     }
   }
 
-  /** Returns whether any copy has to be checked. */
+  /** Enters the check stage if any copy must be verified, and returns whether it did. */
   private boolean enterChecks(RangeRecovery recovery, List<KeyRange> gaps) {
     Map<Long, RecoveryPlan> checks = recovery.checks(gaps, reports);
     if (!checks.isEmpty()) {

@@ -74,7 +74,7 @@ final class RecoverProgress {
     return total;
   }
 
-  /** From 0 to 1. */
+  /** The recovered fraction, from 0 to 1. */
   double fraction() {
     return complete ? 1 : total == 0 ? 0 : Math.min(1.0, (double) recovered / (total + 1));
   }

@@ -72,7 +72,7 @@ public final class ReplicationMode {
   /**
    * Loads the state; blocks on the replicated store.
    *
-   * @param ids new state ids; may block
+   * @param ids allocates state IDs; may block
    */
   public ReplicationMode(
       Clock clock, Storage storage, LongSupplier ids, ReplicationModeConfig config) {
@@ -106,7 +106,7 @@ public final class ReplicationMode {
     return status;
   }
 
-  /** Thread-safe. */
+  /** Whether region splits are paused. Thread-safe. */
   public boolean isSplitPaused() {
     return status.getDrAutoSync().getPauseRegionSplit();
   }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The stores that are up in each of the two data centers. A rebuilding store counts as down.
  * TiFlash stores and stores in neither data center are ignored.
  *
- * @param primaryUp store IDs, in order
- * @param drUp store IDs, in order
+ * @param primaryUp the IDs of the primary data center's live stores, in order
+ * @param drUp the IDs of the DR data center's live stores, in order
  * @param corruptCopy whether corruption leaves a region with no intact, working voter in one data
  *     center
  */

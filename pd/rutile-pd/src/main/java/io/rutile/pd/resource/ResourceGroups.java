@@ -62,7 +62,10 @@ public final class ResourceGroups {
     }
   }
 
-  /** The limit across all groups. Further clients of a group share one slot. */
+  /**
+   * The maximum number of clients across all groups. Beyond it, a group's new clients share one
+   * slot.
+   */
   private static final long CLIENTS_MAX = Share.PD_METADATA.bytes() >> 10;
 
   private final AtomicLong clients = new AtomicLong();
@@ -110,7 +113,7 @@ public final class ResourceGroups {
     return Lists.transform(pairs, pair -> withStatistics ? withStatistics(pair) : pair.getValue());
   }
 
-  /** Concatenating two encoded messages merges them. */
+  /** Appends the statistics to an encoded group. Concatenating two encoded messages merges them. */
   private ByteString withStatistics(KeyValue pair) {
     Account account = accounts.get(pair.getKey().toStringUtf8());
     if (account == null) {

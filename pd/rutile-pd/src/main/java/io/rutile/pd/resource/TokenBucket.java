@@ -5,9 +5,10 @@ import java.util.Map;
 
 /**
  * A resource group's token bucket, shared by its clients. Each client gets an equal share of the
- * fill rate, and unused shares go to the clients that want more. A client that requests more tokens
- * than it has borrows those that will accrue during its request period, and must spend them over
- * that period. Regardless of its debt, it still gets half its rate, so that its users never starve.
+ * fill rate, and unused shares go to the clients that request more. A client that requests more
+ * tokens than it has borrows those that will accrue during its request period, and must spend them
+ * over that period. Regardless of its debt, it still gets half its rate, so that its users never
+ * starve.
  *
  * <p>Not thread-safe: guarded by its group.
  */
@@ -21,7 +22,7 @@ final class TokenBucket {
   /** The burst limit that marks a group which may exceed its rate by a bounded amount. */
   private static final long MODERATED = -2;
 
-  /** Tokens per second by which such a group may exceed its rate. */
+  /** Tokens per second by which a moderated group may exceed its rate. */
   private static final double MODERATED_EXCESS = 10_000;
 
   /** The fraction of its rate that a client gets regardless of its debt. */
@@ -30,8 +31,8 @@ final class TokenBucket {
   /**
    * Tokens granted to a client.
    *
-   * @param trickleMillis the period over which to spend them; 0 for immediately
-   * @param burstLimit the most tokens that the client may accumulate
+   * @param trickleMillis the period over which to spend the tokens, or 0 to spend them immediately
+   * @param burstLimit the maximum number of tokens that the client may accumulate
    */
   record Grant(double tokens, long trickleMillis, long burstLimit) {}
 

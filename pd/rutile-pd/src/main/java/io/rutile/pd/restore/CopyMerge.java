@@ -50,7 +50,10 @@ public final class CopyMerge {
   private static final Duration GC_PAUSE = Duration.ofDays(1);
   private static final int KEYSPACE_MARGIN = 1_000;
 
-  /** A store asks for a timestamp every second, and may have missed one answer. */
+  /**
+   * How far a store's last known timestamp may lag: it requests one every second, and may have
+   * missed one response.
+   */
   private static final long POLL_MILLIS = 2_000;
 
   private final LeaderSession session;
@@ -119,7 +122,10 @@ public final class CopyMerge {
     return stored == null || stored.size() != Long.BYTES ? 0 : MetaKv.number(stored.toByteArray());
   }
 
-  /** In ID order, so that a removed or moved store frees its address before a new one needs it. */
+  /**
+   * Restores the stores in ID order, so that a removed or moved store frees its address before a
+   * new one needs it.
+   */
   private void restoreStores(MetadataCopy copy) {
     SortedMap<Long, Store> stores = new TreeMap<>();
     records(copy, paths.storePrefix(), Store.parser())

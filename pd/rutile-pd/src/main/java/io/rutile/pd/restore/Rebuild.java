@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the data of a PD that has none, from the copies that the stores keep. The newest copy
- * supplies the settings, and all of them go into the inbox, which the first leader merges before it
- * serves. Stores that are down send theirs when they return. Stateless; blocks.
+ * Builds the initial data of an empty PD from the metadata copies that the stores keep. The newest
+ * copy supplies the settings, and all copies go into the inbox, which the first leader merges
+ * before it serves. Stores that are down send their copies when they return. Stateless; blocks.
  */
 public final class Rebuild {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
@@ -39,7 +39,7 @@ public final class Rebuild {
   private Rebuild() {}
 
   /**
-   * Does nothing if an earlier run succeeded.
+   * Rebuilds PD's data, unless an earlier run succeeded.
    *
    * @param directory the new member's data directory
    * @param seeds the status address of at least one store; the others are found through its copy
@@ -75,7 +75,7 @@ public final class Rebuild {
     return answers.copies().stream().mapToLong(c -> c.seen().silentMillis()).min().orElseThrow();
   }
 
-  /** Asks the seeds, then every store that a copy names. */
+  /** Queries the seeds, then every store that is listed in a copy. */
   private static StoreCopies.Answers survey(List<String> seeds, StoreCopies stores) {
     List<MetadataCopy> copies = new ArrayList<>();
     Map<String, String> failures = new TreeMap<>();
@@ -125,7 +125,10 @@ public final class Rebuild {
         .orElseThrow();
   }
 
-  /** The TSO window dates a copy's key-value pairs, which are older than the rest of the copy. */
+  /**
+   * The TSO window in a copy. It gives the age of the copy's key-value pairs, which are older than
+   * the rest of the copy.
+   */
   private static long windowOf(MetadataCopy copy) {
     ByteString window = copy.pairs().get(new MetaPaths(copy.clusterId()).timestamp());
     return window == null ? 0 : MetaKv.number(window.toByteArray());

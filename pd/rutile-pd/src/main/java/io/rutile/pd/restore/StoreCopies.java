@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fetches the stores' copies of PD's metadata from their status ports, in parallel. Blocks.
  *
- * @param tls null for plaintext
+ * @param tls the client identity, or null for plaintext
  */
 public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
   /**

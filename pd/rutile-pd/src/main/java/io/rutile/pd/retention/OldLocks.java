@@ -36,14 +36,15 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * One pass over all regions that resolves the locks below each scope's target. A transaction whose
- * TTL has not passed is left alone, and holds back only its own scope. Owned by one virtual thread.
+ * TTL has not expired is not resolved, and blocks GC only in its own scope. Owned by one virtual
+ * thread.
  */
 final class OldLocks {
   private static final Logger LOG = LoggerFactory.getLogger(OldLocks.class);
   private static final int PAGE_LOCKS = 256;
   private static final Duration REGION_TIMEOUT = Duration.ofSeconds(30);
 
-  /** How long a transaction may hold GC back, whatever its TTL. TiDB's default is the same. */
+  /** How long a transaction may block GC, regardless of its TTL. TiDB's default is the same. */
   private static final Duration MAX_WAIT = Duration.ofHours(24);
 
   private record Owner(long startTs, ByteString primary) {}
@@ -57,7 +58,7 @@ final class OldLocks {
   /** For each scope, no lock below its value remains in the keys scanned so far. */
   private final Map<GcScope, Long> clearUpTo;
 
-  /** The highest of those values. */
+  /** The maximum of {@link #clearUpTo} over all scopes. */
   private long scanUpTo;
 
   OldLocks(Cluster cluster, Map<GcScope, Long> targets) {
@@ -127,7 +128,7 @@ final class OldLocks {
     return route.end().length == 0 ? null : route.end();
   }
 
-  /** Returns whether any of the locks belonged to a transaction that has ended. */
+  /** Resolves the locks of transactions that have ended, and returns whether there were any. */
   private boolean resolveEnded(List<LockInfo> locks, Backoff backoff) {
     Set<Owner> ended = new HashSet<>();
     for (LockInfo lock : locks) {

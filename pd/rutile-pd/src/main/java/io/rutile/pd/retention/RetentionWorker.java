@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 public final class RetentionWorker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionWorker.class);
 
-  /** TiDB's default. A round scans every region, so it wakes hibernated ones. */
+  /**
+   * The maximum interval between rounds, which is TiDB's default. A round scans every region, so it
+   * wakes hibernated ones.
+   */
   private static final Duration MAX_INTERVAL = Duration.ofMinutes(10);
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -96,8 +99,9 @@ public final class RetentionWorker implements AutoCloseable {
   }
 
   /**
-   * An empty cluster has no garbage, and may be waiting for the restore of an incremental backup or
-   * a log, which needs the safe point to be below the full backup.
+   * Whether the cluster has data or has run GC before. An empty cluster has no garbage, and may be
+   * waiting for the restore of an incremental backup or a log, which needs the safe point to be
+   * below the full backup.
    */
   private static boolean isInUse(LeaderSession session) {
     return session.cluster().usage().hasData()

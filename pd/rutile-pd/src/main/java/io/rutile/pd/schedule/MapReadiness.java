@@ -25,7 +25,10 @@ final class MapReadiness {
   private static final double PREPARED_SHARE = 0.8;
   private static final long PREPARE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** Two region heartbeats. A region that is silent for longer has probably lost its quorum. */
+  /**
+   * Two region heartbeat intervals. A region that does not report for longer has probably lost its
+   * quorum.
+   */
   private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** The wait is extended only when more than this share of the map has newly reported. */

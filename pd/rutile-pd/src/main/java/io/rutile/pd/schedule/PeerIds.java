@@ -14,13 +14,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Supplies IDs for new peers without blocking the cluster loop. Each is above all earlier IDs,
  * because stores treat the higher of two peer IDs as the successor. More are reserved in the
- * background. While none is available it returns 0, and the plan has to wait.
+ * background. If none is available it returns 0, and the operator cannot be built yet.
  */
 public final class PeerIds implements LongSupplier {
   private static final Logger LOG = LoggerFactory.getLogger(PeerIds.class);
   private static final int LOW = 256;
 
-  /** Splits draw on the same reserve, and may exhaust it again before a plan runs. */
+  /**
+   * Several attempts are needed because splits use the same reserved IDs, and may exhaust them
+   * again before a retry runs.
+   */
   private static final int ATTEMPTS = 5;
 
   private final IdAllocator ids;
@@ -50,10 +53,10 @@ public final class PeerIds implements LongSupplier {
   }
 
   /**
-   * Runs a plan, and repeats it with more IDs if it was refused while they ran out. Blocks, so it
-   * is not for the cluster loop.
+   * Runs {@code plan}, and retries it after reserving more IDs if it was rejected while none were
+   * available. Blocks, so do not call it on the cluster loop.
    *
-   * @param plan returns why it was refused
+   * @param plan builds and starts operators, and returns the reason if they were rejected
    */
   public Optional<String> retryIfExhausted(Supplier<Optional<String>> plan) {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {

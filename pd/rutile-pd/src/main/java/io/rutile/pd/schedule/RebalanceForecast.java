@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Estimates how much data the receivers of a rebalance will end up with, to show its progress. No
- * decision depends on it. Stores that have recently exchanged replicas are expected to reach equal
- * scores, so the estimate follows zones and placement rules without knowing them.
+ * Estimates the final size of the stores that receive data in a rebalance, to show its progress.
+ * Scheduling does not depend on it. Stores that have recently exchanged replicas are expected to
+ * reach equal scores, so the estimate respects zones and placement rules without reading them.
  *
  * <p>Owned by: the cluster loop. Any thread may read {@link #finalMib}.
  */
@@ -28,7 +28,7 @@ final class RebalanceForecast {
   private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** Less than this is not worth showing. */
+  /** The smallest expected growth that is shown. */
   private static final long MIN_MIB = 1024;
 
   /** Balancing tolerates an imbalance of about this fraction. */
@@ -95,7 +95,9 @@ final class RebalanceForecast {
     }
   }
 
-  /** The slope of the score, which leaves out the penalty for low space. */
+  /**
+   * The MiB of data per unit of region score. Using the slope excludes the penalty for low space.
+   */
   private static double mibPerScore(ClusterImage image, StoreInfo store) {
     StoreRegions held = image.regions().onStore(store.id());
     ScheduleConfig config = image.config().schedule();

@@ -234,8 +234,9 @@ public final class SchedulerTable {
   }
 
   /**
-   * Only scatter-range schedulers count against the space quota, since only their number is
-   * unbounded. A full PD can therefore still add an evict-leader scheduler.
+   * Persists and installs a scheduler. Only scatter-range schedulers count against the space quota,
+   * since only their number is unbounded. An evict-leader scheduler can therefore be added even if
+   * PD is out of space.
    */
   private void save(String name, Map<String, Object> wanted) {
     boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));

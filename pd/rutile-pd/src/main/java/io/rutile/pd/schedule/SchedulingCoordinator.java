@@ -82,7 +82,10 @@ public final class SchedulingCoordinator implements Coordinator {
   /** Why each store's corrupt replicas are kept, as last logged. */
   private final Map<Long, String> repairObstacles = new HashMap<>();
 
-  /** By store, the result of {@link DamagedPeers#firstReported} for its last heartbeat. */
+  /**
+   * The result of {@link DamagedPeers#firstReported} for each store's last heartbeat, keyed by
+   * store ID.
+   */
   private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
 
   private MapReadiness readiness;
@@ -152,7 +155,7 @@ public final class SchedulingCoordinator implements Coordinator {
     return runs.get(name);
   }
 
-  /** Thread-safe. */
+  /** The stalled operations on stores. Thread-safe. */
   public List<Stalls.Stall> stalls() {
     return stalls.current();
   }
@@ -280,7 +283,9 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  /** Which setting or pause keeps PD from adding missing peers; null if none does. */
+  /**
+   * Returns the setting or pause that keeps PD from adding missing peers, or null if there is none.
+   */
   public @Nullable String makeUpObstacle(ClusterImage image) {
     boolean byRules = image.config().replication().enablePlacementRules();
     if (isPaused(byRules ? CheckerKind.RULE : CheckerKind.REPLICA)) {

@@ -207,8 +207,8 @@ public final class Stalls {
     }
 
     /**
-     * Returns null if nothing blocks the filling. That is possible because labels or weights may
-     * give a store less than an even share.
+     * Returns why a new store is not being filled, or null if nothing blocks it. That is possible
+     * because labels or weights may give a store less than an even share.
      */
     private @Nullable String fillingObstacle(StoreInfo store) {
       SchedulerRun run = coordinator.run(BalanceRegionScheduler.NAME);

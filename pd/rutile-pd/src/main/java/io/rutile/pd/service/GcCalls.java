@@ -51,7 +51,10 @@ final class GcCalls {
     return ResponseHeader.newBuilder().setClusterId(session.clusterId()).build();
   }
 
-  /** Older clients encode keyspace 0 as an empty scope, so only an absent one is unified. */
+  /**
+   * Returns the keyspace ID of a request. Older clients encode keyspace 0 as an empty scope, so
+   * only an absent scope means unified GC.
+   */
   private static long keyspace(boolean present, KeyspaceScope scope) {
     if (scope.hasKeyspaceIdentity()) {
       throw ClusterException.unknown("keyspace identities (API V3) are not supported");

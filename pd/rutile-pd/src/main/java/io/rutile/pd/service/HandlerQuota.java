@@ -20,12 +20,12 @@ import java.util.Set;
  * cluster loop. The server itself does not charge a cancelled call. Thread-safe.
  */
 public final class HandlerQuota implements ServerInterceptor {
-  /** The objects of a call and its waiting thread. */
+  /** The estimated heap size of a call and its waiting thread. */
   private static final long HANDLER_BYTES = 4 << 10;
 
   /**
-   * A low threshold for streams of small responses, each of which takes far more heap than its
-   * size.
+   * The backpressure threshold for streams of small responses. It is low because each response
+   * takes far more heap than its serialized size.
    */
   private static final int PAUSE_BYTES = 4 << 10;
 
@@ -51,7 +51,7 @@ public final class HandlerQuota implements ServerInterceptor {
 
   /**
    * Declares a service's client streams as bidirectional. That is the same on the wire, and makes
-   * the server reserve their messages before it decodes them.
+   * the server reserve quota for their messages before it decodes them.
    */
   public static ServerServiceDefinition measuringUploads(ServerServiceDefinition service) {
     return ServiceMethods.replace(

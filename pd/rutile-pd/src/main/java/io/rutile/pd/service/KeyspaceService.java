@@ -152,7 +152,10 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
       return response.build();
     }
 
-    /** The protocol has no field for this; the stream ends next. */
+    /**
+     * Returns an empty response, because the protocol cannot report a compaction. The stream then
+     * ends.
+     */
     @Override
     public WatchKeyspacesResponse compacted(long compactRevision) {
       return WatchKeyspacesResponse.newBuilder().setHeader(header).build();

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Restricts a tenant's requests to PD to its own data. */
 public final class PdRequestFilter implements RequestFilter {
-  /** Older clients read the GC safe point from this etcd key, behind a prefix in a keyspace. */
+  /**
+   * The etcd key from which older clients read the GC safe point. A keyspace adds a prefix to it.
+   */
   private static final String SAFE_POINT_KEY = "/tidb/store/gcworker/saved_safe_point";
 
   private final Supplier<@Nullable LeaderSession> leader;
@@ -56,7 +58,10 @@ public final class PdRequestFilter implements RequestFilter {
     return request;
   }
 
-  /** client-go scatters the regions that it has split off for a very large transaction. */
+  /**
+   * Allows a tenant to scatter regions that overlap its writable keys. client-go scatters the
+   * regions that it has split off for a very large transaction.
+   */
   private void checkScatter(Caller tenant, ScatterRegionRequest scatter) {
     LeaderSession session = leader.get();
     if (session == null || !session.isBootstrapped()) {

@@ -117,7 +117,8 @@ public final class PdService extends PdGcService {
           GetMembersResponse.Builder response =
               GetMembersResponse.newBuilder().setHeader(header).addAllMembers(members.members());
           Member leader = members.leader();
-          if (leader != null && !header.hasError()) { // clients take the cluster's id from here
+          if (leader != null
+              && !header.hasError()) { // Clients read the cluster ID from this response.
             response.setLeader(leader).setEtcdLeader(leader);
           }
           return response.build();

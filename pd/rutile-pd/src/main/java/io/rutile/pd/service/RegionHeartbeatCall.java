@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest>, OrderSink {
   private static final int WINDOW = 16;
 
-  /** Asking for more reports wakes the event loop, so it is done in batches. */
+  /** Requesting more heartbeats wakes the event loop, so it is done in batches of this size. */
   private static final int REFILL = WINDOW / 2;
 
   private final Gate gate;

@@ -17,17 +17,19 @@ import org.jspecify.annotations.Nullable;
  * @param hole the first hole before the scan ended, or null
  */
 record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
-  /** Pauses between attempts double from 1 ms up to this, about 250 ms in all. */
+  /** The longest pause between attempts. Pauses double from 1 ms, and total about 250 ms. */
   private static final long MAX_PAUSE_MILLIS = 128;
 
-  /** Clients fill their region caches in batches well below this. */
+  /**
+   * The largest limit of a small scan. Clients fill their region caches in batches well below it.
+   */
   private static final int SMALL_LIMIT_MAX = 1024;
 
   static boolean isLarge(int limit) {
     return limit <= 0 || limit > SMALL_LIMIT_MAX;
   }
 
-  /** Keys without a region, from {@code start} on, within a requested range. */
+  /** A gap in the region map that begins at {@code start}, within a requested range. */
   record Hole(KeyRange range, byte[] start) {}
 
   /**
@@ -37,7 +39,7 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
    * overlap the regions that have reported. The caller is a virtual thread.
    *
    * @param ranges non-overlapping ranges, in key order
-   * @param limit the most regions to return; 0 or less for all
+   * @param limit the maximum number of regions, or 0 or less for no limit
    */
   static RegionScan run(Supplier<RegionImage> images, List<KeyRange> ranges, int limit) {
     for (long pauseMillis = 1; ; pauseMillis *= 2) {

@@ -69,7 +69,7 @@ public final class RegionSyncClient implements AutoCloseable {
     try {
       while (running) {
         try (Context.CancellableContext context = Context.ROOT.withCancellation()) {
-          attempt = context; // before the leader is read, so that no change is missed
+          attempt = context; // Set before reading the leader, to miss no change.
           Member leader = members.leader();
           if (running && leader != null && leader.getMemberId() != members.selfId()) {
             context.run(() -> follow(leader));

@@ -7,7 +7,7 @@ import io.rutile.pd.core.ClusterException;
 import io.rutile.rpc.server.GrpcServerConfig;
 import java.util.Map;
 
-/** How large a request to PD may be. The limits grow with the heap. */
+/** Limits on requests and connections to PD. They grow with the heap. */
 public final class RequestLimits {
   private static final long QUOTA_BYTES = Share.REQUESTS.bytes();
 
@@ -16,13 +16,19 @@ public final class RequestLimits {
    */
   public static final int MESSAGE_BYTES = (int) Math.min(QUOTA_BYTES / 8, Integer.MAX_VALUE);
 
-  /** Keys, ids or ranges of one batch, each of which costs a few hundred bytes to handle. */
+  /**
+   * The maximum number of keys, IDs or ranges in one batch. Each takes a few hundred bytes to
+   * handle.
+   */
   private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
 
-  /** One per 128 KB of heap. A container often allows a million open files. */
+  /**
+   * Allows one connection per 128 KiB of heap. The open file limit alone is not enough, because a
+   * container often allows a million.
+   */
   public static final int CONNECTIONS = (int) (QUOTA_BYTES / (32 << 10));
 
-  /** Four for each member of the largest cluster. */
+  /** Allows four connections for each member of the largest cluster. */
   public static final int PEER_CONNECTIONS = 256;
 
   /**

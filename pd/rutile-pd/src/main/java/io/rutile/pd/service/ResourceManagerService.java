@@ -36,7 +36,10 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
     this.gate = gate;
   }
 
-  /** Older clients encode keyspace 0 as an empty value, so only an absent one means no keyspace. */
+  /**
+   * Returns the keyspace ID of a request. Older clients encode keyspace 0 as an empty value, so
+   * only an absent value means no keyspace.
+   */
   private static long keyspace(boolean present, KeyspaceIDValue value) {
     if (value.hasKeyspaceIdentity()) {
       throw Status.INVALID_ARGUMENT
@@ -136,7 +139,8 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
   }
 
   /**
-   * As in TiKV's PD, unknown groups are omitted from the response, and the client runs unlimited.
+   * Grants tokens. As in TiKV's PD, unknown groups are omitted from the response, and the client
+   * then runs without a limit.
    */
   private TokenBucketsResponse acquire(TokenBucketsRequest request) {
     LeaderSession session = gate.leader();

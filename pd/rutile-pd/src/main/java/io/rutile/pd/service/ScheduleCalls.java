@@ -42,7 +42,7 @@ final class ScheduleCalls {
                 regions, request.getGroup(), request.getRetryLimit(), request.getSkipStoreLimit());
     if (regions.size() == 1 && !outcome.failures().isEmpty()) {
       // client-go sends one region per request and retries only after an error. Returning an error
-      // for a permanent refusal would make CREATE TABLE wait until its backoff is exhausted.
+      // for a permanent failure would make CREATE TABLE wait until its backoff is exhausted.
       String refusal = outcome.failures().values().iterator().next();
       if (request.getRegionsIdCount() == 0 || RegionScatterer.isTransient(refusal)) {
         throw ClusterException.unknown(refusal);

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Asks all members and stores at once whether they enforce the access policy. Blocks. */
+/** Queries all members and stores in parallel on whether they enforce the access policy. Blocks. */
 public final class ServerSurvey implements Supplier<List<ServerReport>> {
   private static final long TIMEOUT_SECONDS = 5;
 
@@ -40,7 +40,8 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
     if (session == null) {
       throw Gate.notLeader();
     }
-    // New connections, since an old one may be backing off from a server that is up again.
+    // Use new connections, because an existing one may be backing off from a server that is up
+    // again.
     try (ChannelPool channels = new ChannelPool(options)) {
       List<CompletableFuture<ServerReport>> reports = new ArrayList<>();
       for (Member member : members.members()) {

@@ -91,7 +91,10 @@ public final class SplitCalls {
     return response.build();
   }
 
-  /** Returns the first ID. Each new region's ID is followed by those of its peers. */
+  /**
+   * Allocates the IDs for the splits and returns the first. Each new region's ID is followed by
+   * those of its peers.
+   */
   private static long allocate(LeaderSession session, Region region, long splits) {
     session.ids().observe(region);
     long each = region.getPeersCount() + 1L;

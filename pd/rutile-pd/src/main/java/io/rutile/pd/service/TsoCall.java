@@ -52,7 +52,10 @@ final class TsoCall implements StreamObserver<TsoRequest> {
     }
   }
 
-  /** Returns false if the window is exhausted and {@code mayWait} is false. */
+  /**
+   * Responds to a request. Returns false without responding if the window is exhausted and {@code
+   * mayWait} is false.
+   */
   private boolean answer(TsoRequest request, boolean mayWait) {
     boolean timed = (requests++ & SAMPLE_INTERVAL - 1) == 0;
     long began = timed ? gate.tsoMetrics().nanos() : 0;

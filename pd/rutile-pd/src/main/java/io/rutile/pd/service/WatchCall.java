@@ -17,7 +17,7 @@ final class WatchCall<R extends MessageLite> implements WatchListener {
   private static final Status TOO_SLOW =
       Status.UNAVAILABLE.withDescription("the watcher has fallen behind; resume the watch");
 
-  /** The responses of one protocol. */
+  /** Builds the watch responses of one protocol. */
   interface Encoder<R> {
     R events(long revision, List<Event> events);
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that serves the follower.
  */
 public final class RegionFeed {
-  /** A page ends with the region that reaches this size. */
+  /** A page ends once it has reached this size. */
   static final int PAGE_BYTES = 128 << 10;
 
   private final Queue<Long> removed = new ArrayDeque<>();

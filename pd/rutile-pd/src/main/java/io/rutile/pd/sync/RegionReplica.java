@@ -9,9 +9,9 @@ import io.rutile.proto.pdpb.SyncRegionResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's copy of the region map. While the member follows, the leader's pages update it;
- * while it leads, the cluster loop has the map and writes through to disk. Leaders of regions are
- * kept in memory only.
+ * One member's copy of the region map. On a follower, pages from the leader update it; on the
+ * leader, the cluster loop owns the map and writes through to disk. Region leaders are kept in
+ * memory only.
  *
  * <p>A page never replaces a newer region, so a leader that starts with a stale map does not spread
  * it.
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class RegionReplica implements RegionStorage {
   private final RegionStorage disk;
 
-  /** Null while the map is only on disk or with the cluster loop. */
+  /** The map, or null while it is only on disk or is owned by the cluster loop. */
   private @Nullable RegionImage image;
 
   /**
@@ -31,7 +31,7 @@ public final class RegionReplica implements RegionStorage {
   private boolean released;
 
   /**
-   * @param disk closed with this replica
+   * @param disk the underlying storage, which is closed with this replica
    */
   public RegionReplica(RegionStorage disk) {
     this.disk = disk;
@@ -57,7 +57,7 @@ public final class RegionReplica implements RegionStorage {
     disk.flush();
   }
 
-  /** Hands the map over; the replica does not hold a second copy meanwhile. */
+  /** Transfers ownership of the map to the caller. The replica keeps no copy in the meantime. */
   @Override
   public synchronized RegionImage load() {
     RegionImage map = image;
@@ -77,7 +77,10 @@ public final class RegionReplica implements RegionStorage {
             .map(region -> RegionInfo.inherited(region.meta(), region.leaderHint())));
   }
 
-  /** Takes constant time, because the caller may have to start serving timestamps next. */
+  /**
+   * Takes the map back at the end of a leader term. It runs in constant time, because the caller
+   * may have to start serving timestamps next.
+   */
   @Override
   public synchronized void release(RegionImage last) {
     image = last;

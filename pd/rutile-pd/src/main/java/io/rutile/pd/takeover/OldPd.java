@@ -137,7 +137,7 @@ public final class OldPd implements AutoCloseable {
   }
 
   /**
-   * Takes the leader key, so that none of the old members can lead.
+   * Takes the leader key, so that none of the old members can become leader.
    *
    * @param successor the new PD's URL
    * @return the seconds after which the old leader is guaranteed to have stopped
@@ -201,7 +201,7 @@ public final class OldPd implements AutoCloseable {
     return seconds;
   }
 
-  /** In microservice mode, the TSO window is stored elsewhere. */
+  /** Rejects a PD in microservice mode, which stores the TSO window elsewhere. */
   private void requireNoMicroservices() {
     ByteString services = MetaKv.key("/ms/" + Long.toUnsignedString(clusterId) + "/");
     if (range(services, KeyRanges.prefixEnd(services), 1).getKvsCount() > 0) {
@@ -264,7 +264,10 @@ public final class OldPd implements AutoCloseable {
     }
   }
 
-  /** A request can limit only the number of items, so an oversized page is retried with fewer. */
+  /**
+   * Fetches one page. A request can limit only the number of items, so an oversized page is retried
+   * with fewer.
+   */
   private <Q, R extends MessageLite> R page(
       String address, MethodDescriptor<Q, R> method, IntFunction<Q> request) {
     while (true) {

@@ -7,13 +7,13 @@ import io.rutile.pd.cluster.RegionCapacity;
 import io.rutile.proto.mvccpb.KeyValue;
 
 /**
- * Counts the old PD's state as it is read, and refuses the takeover as soon as the new member could
- * not hold it. Used by one thread.
+ * Measures the old PD's state as it is read, and aborts the takeover as soon as it would not fit in
+ * the new member. Used by one thread.
  */
 final class SizeLimit {
   /**
-   * G1 can round a larger array up to twice its size, and a takeover holds each value in a single
-   * array.
+   * Larger values count twice: G1 can round such an array up to twice its size, and a takeover
+   * holds each value in a single array.
    */
   private static final int LARGE_VALUE_BYTES = 256 << 10;
 
@@ -41,7 +41,7 @@ final class SizeLimit {
     return copy;
   }
 
-  /** A region is both stored as a key and loaded into the region map. */
+  /** Counts a region, which is both stored as a key and loaded into the region map. */
   void addRegion(KeyValue stored) {
     regions++;
     add(stored);

@@ -65,7 +65,7 @@ public final class TakeOver {
       long heapBytes = Runtime.getRuntime().maxMemory();
       SizeLimit limit = new SizeLimit(heapBytes, quotaBytes);
       List<Region> regions = old.regions(limit);
-      // A dry run, so that a refusal does not interrupt the old PD.
+      // Check the size first, so that an oversized state fails without interrupting the old PD.
       old.pairs(limit.copy());
       long leaseSeconds = old.depose(url);
       try {

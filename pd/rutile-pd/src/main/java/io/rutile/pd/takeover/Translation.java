@@ -108,12 +108,15 @@ public final class Translation {
     return value.size() == Long.BYTES && value.byteAt(0) == 0;
   }
 
-  /** TiKV's PD stores a keyspace ID as text. */
+  /** Converts a keyspace ID, which TiKV's PD stores as text. */
   private static byte[] number(ByteString text) {
     return MetaKv.number(Long.parseUnsignedLong(text.toStringUtf8()));
   }
 
-  /** Election keys, per-member settings, and regions, of which there is a newer copy. */
+  /**
+   * Whether a key is not imported: election keys, per-member settings, and regions, which the
+   * region scan supersedes.
+   */
   private static boolean belongsToMembers(String name) {
     return name.equals("leader")
         || name.endsWith("/leader")
@@ -123,7 +126,8 @@ public final class Translation {
   }
 
   /**
-   * The old PD has a key for each of the two weights: {@code <id>/leader} and {@code <id>/region}.
+   * Translates a store weight. The old PD has a key for each of the two: {@code <id>/leader} and
+   * {@code <id>/region}.
    */
   private void translateWeight(String name, ByteString value) {
     String[] parts = name.split("/", -1);
@@ -191,7 +195,10 @@ public final class Translation {
     put(paths.config(), JSON.writeValueAsString(known));
   }
 
-  /** The old PD's main config lists the removed default schedulers and the reject-leader labels. */
+  /**
+   * Translates the removed default schedulers and the reject-leader labels, which the old PD lists
+   * in its main config.
+   */
   private void translateSchedulerList(Map<String, Object> stored) {
     if (stored.get("schedule") instanceof Map<?, ?> schedule
         && schedule.get("schedulers-v2") instanceof List<?> schedulers) {

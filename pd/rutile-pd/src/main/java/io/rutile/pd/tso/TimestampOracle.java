@@ -41,7 +41,10 @@ public final class TimestampOracle {
   /** A difference from the wall clock that is too large for a leader change to explain. */
   private static final long SKEW_MILLIS = 30_000;
 
-  /** The pace of timestamps that are ahead of the wall clock. */
+  /**
+   * The rate, in percent of real time, at which timestamps advance while they are ahead of the wall
+   * clock.
+   */
   private static final long SLOW_PERCENT = 90;
 
   private static final Logger LOG = LoggerFactory.getLogger(TimestampOracle.class);
@@ -59,7 +62,7 @@ public final class TimestampOracle {
   /** Null while not serving. Written under the window lock. */
   private volatile @Nullable Window serving;
 
-  /** When the physical part last moved with a clock. Guarded by the window lock. */
+  /** When the physical time was last advanced by a clock. Guarded by the window lock. */
   private long movedNanos;
 
   // Written under the window lock.

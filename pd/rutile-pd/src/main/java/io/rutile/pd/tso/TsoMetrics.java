@@ -49,7 +49,7 @@ public final class TsoMetrics {
   /**
    * Records the latency of a sampled request.
    *
-   * @param times how many requests the sample represents
+   * @param times the number of requests that the sample represents
    */
   public void handled(long beganNanos, int times) {
     handled.observeNanos(clock.monotonicNanos() - beganNanos, times);

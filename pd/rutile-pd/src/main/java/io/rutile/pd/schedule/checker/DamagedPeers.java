@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If there is a spare store, the new peer is added first. Otherwise the corrupt peer is removed
  * so that its own store can take the new one. That requires a majority of the region's voters to be
- * sound: connected, caught up and not corrupt. A store accepts no new peer until all replicas in
+ * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas in
  * the corrupt file have been removed. So these removals begin only when all of them are possible,
  * and PD {@linkplain #obstacle would add the peers back}. The remaining voters must also have free
- * space, or the leader refuses the change.
+ * space, or the leader rejects the change.
  *
  * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center, and is
  * otherwise kept unless its store is rebuilding.
@@ -68,7 +68,8 @@ public final class DamagedPeers {
   }
 
   /**
-   * By region, the ID of the store's peer when the store began to report that region, or 0.
+   * Maps each region that the store reports as corrupt to the ID of the store's peer at the first
+   * such report, or to 0 if it had none.
    *
    * @param previous the result for the store's previous heartbeat
    */
@@ -84,15 +85,17 @@ public final class DamagedPeers {
   }
 
   /**
-   * @param obstacle why a removable peer is kept; null if there is none
+   * The removals to start on a store.
+   *
+   * @param obstacle why a removable peer is kept, or null if none is kept
    */
   public record Removals(List<Operator> operators, @Nullable String obstacle) {}
 
   /**
-   * The removals that may begin on a store that has just sent its heartbeat.
+   * Returns the removals that may begin on a store that has just sent its heartbeat.
    *
-   * @param firstReported see {@link #firstReported}
-   * @param makeUpObstacle why PD adds no missing peers at all; null if it does
+   * @param firstReported the result of {@link #firstReported}
+   * @param makeUpObstacle why adding missing peers is disabled, or null if it is enabled
    */
   public Removals removals(
       StoreInfo store, Map<Long, Long> firstReported, @Nullable String makeUpObstacle) {
@@ -196,7 +199,10 @@ public final class DamagedPeers {
     return withSpace > (voters.size() - 1) / 2;
   }
 
-  /** Falls back to the low-space ratio for a store that reports no constraints. */
+  /**
+   * Whether the store has space for writes. Falls back to the low-space ratio for a store that
+   * reports no constraints.
+   */
   private boolean hasSpace(StoreInfo store) {
     return store.constraints() == null
         ? !store.isLowSpace(
@@ -204,7 +210,10 @@ public final class DamagedPeers {
         : !store.refusesWrites();
   }
 
-  /** The voter's data center in dr-auto-sync, if the region has no sound voter there; else null. */
+  /**
+   * In dr-auto-sync, returns the voter's data center if the region has no intact voter there;
+   * otherwise null.
+   */
   private @Nullable String soleSite(RegionInfo region, Peer peer) {
     ReplicationModeConfig mode = image.config().replicationMode();
     StoreInfo store = image.store(peer.getStoreId());
@@ -284,7 +293,7 @@ public final class DamagedPeers {
         && planning.operators().isAllowed(OperatorKind.REPAIR, planning.schedule());
   }
 
-  /** The new peer is a copy of the leader, which therefore has to be intact. */
+  /** Moves leadership to an intact peer, because the new peer gets its snapshot from the leader. */
   private @Nullable Operator leaderTransfer(RegionInfo region) {
     return plan("transfer-damaged-leader", region)
         .mayLead(store -> isSound(region, Objects.requireNonNull(region.peerOnStore(store))))
@@ -309,8 +318,8 @@ public final class DamagedPeers {
   }
 
   /**
-   * Prefers an existing extra peer, such as one left by an interrupted operator, to adding a new
-   * peer.
+   * Finds a store for the replacement. An existing extra peer, such as one left by an interrupted
+   * operator, is preferred to adding a new peer.
    */
   private Choice spare(StoreSelector anywhere, Peer old, List<Peer> placed, List<Peer> extra) {
     StoreSelector places = anywhere;

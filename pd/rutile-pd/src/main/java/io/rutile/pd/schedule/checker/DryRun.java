@@ -17,10 +17,10 @@ final class DryRun {
   private DryRun() {}
 
   /**
-   * Empty and not blocked if nothing would be missing.
+   * Returns the checker's proposal, which is empty and not blocked if no peer would be missing.
    *
    * @param targets the stores that may get the new peer
-   * @param rules the placement rules of interest, as the remaining peers fit them
+   * @param rules selects the placement rules to check, by their fit to the remaining peers
    */
   static Proposal without(
       Planning planning,

@@ -26,7 +26,7 @@ import java.util.List;
 public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);
 
-  /** Assumes that adding missing peers is enabled. */
+  /** Counts the missing replicas for a store, assuming that adding missing peers is enabled. */
   public static MissingReplicas of(StoreInfo store, Planning planning) {
     ClusterImage image = planning.image();
     if (StoreFilters.lastingPeerTarget(planning, store) != null) {
@@ -100,7 +100,10 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
     return up > voters.size() / 2;
   }
 
-  /** A new PD leader loads heartbeat times that are minutes old, so it first awaits new ones. */
+  /**
+   * Whether the store may be up. A new PD leader loads heartbeat times that are minutes old, so it
+   * gives stores time to send new ones.
+   */
   private static boolean mayBeUp(StoreInfo store, long nowNanos) {
     return !store.isDisconnected(nowNanos)
         || (!store.isRebuilding()

@@ -51,7 +51,10 @@ public final class ReplicaChecker {
     return proposal;
   }
 
-  /** Uses the store's down time, because a new region leader resets the peer's down time. */
+  /**
+   * Replaces a down peer. It uses the store's down time, because a new region leader resets the
+   * peer's down time.
+   */
   private static Proposal checkDown(Planning planning, RegionInfo region) {
     ClusterImage image = planning.image();
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();

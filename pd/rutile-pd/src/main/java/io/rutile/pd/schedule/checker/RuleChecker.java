@@ -114,7 +114,10 @@ public final class RuleChecker {
         : Proposal.nothing("enable-location-replacement is off");
   }
 
-  /** Uses the store's down time, because a new region leader resets the peer's down time. */
+  /**
+   * Whether the peer is down and due for replacement. It uses the store's down time, because a new
+   * region leader resets the peer's down time.
+   */
   private boolean isDead(Peer peer) {
     StoreInfo store = planning.image().store(peer.getStoreId());
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();

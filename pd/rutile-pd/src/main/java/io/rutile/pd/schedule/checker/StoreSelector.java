@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param labels location labels, the widest first
  * @param isolationLevel the label at which all peers must be isolated; empty for none
- * @param admits filters the candidate stores
+ * @param admits the filter for candidate stores
  */
 record StoreSelector(
     Planning planning,
@@ -29,9 +29,9 @@ record StoreSelector(
   /**
    * The result of a selection.
    *
-   * @param store null if there is none, or none yet
+   * @param store the selected store, or null if none is available now
    * @param waits whether one of the best-isolated stores can take the peer soon
-   * @param obstacle why there is no store; empty if there is one
+   * @param obstacle why no store was selected; empty if one was
    */
   record Choice(@Nullable StoreInfo store, boolean waits, String obstacle) {
     static Choice of(StoreInfo store) {

@@ -97,7 +97,10 @@ public final class Safeguard {
     return changed(peers, leader).compareTo(now) >= 0;
   }
 
-  /** Rules out most targets without a new fit: they share a zone with another peer. */
+  /**
+   * Whether the target shares a zone with another peer. This rules out most targets without a new
+   * fit.
+   */
   private boolean losesIsolation(long from, StoreInfo target) {
     if (zones.isEmpty()) {
       return false;

@@ -3,8 +3,9 @@ package io.rutile.pd.schedule.hot;
 /**
  * A bucket of a region, with its traffic per second.
  *
- * @param endKey empty if unbounded
- * @param degree rises while the bucket is hot, and falls, even below zero, while it is not
+ * @param endKey the end key, or empty if unbounded
+ * @param degree the hot degree, which rises while the bucket is hot, and falls, even below zero,
+ *     while it is not
  */
 public record HotBucket(
     long regionId,

@@ -120,9 +120,9 @@ public final class HotBuckets {
   }
 
   /**
-   * Returns the buckets with at least this degree, by region.
+   * Returns the buckets with at least this hot degree, keyed by region ID.
    *
-   * @param regionIds empty for all regions
+   * @param regionIds the regions to include, or empty for all
    */
   public Map<Long, List<HotBucket>> atLeast(long degree, Collection<Long> regionIds) {
     Map<Long, List<HotBucket>> found = new TreeMap<>();

@@ -82,7 +82,7 @@ public final class HotHistory {
     }
   }
 
-  /** Oldest first. */
+  /** The history files, oldest first. */
   private List<Path> files() throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();

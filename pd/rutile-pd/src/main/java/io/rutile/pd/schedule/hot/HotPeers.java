@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class HotPeers {
-  /** For each kind of traffic. A hot region takes more heap here than in the region map. */
+  /**
+   * The maximum number of regions for each kind of traffic. A hot region takes more heap here than
+   * in the region map.
+   */
   static final long REGIONS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
 
   private static final int TOP = 60;
@@ -99,7 +102,9 @@ public final class HotPeers {
     }
   }
 
-  /** A heartbeat without a rate still updates the locations of the peers and the leader. */
+  /**
+   * Updates the stores and roles of a region's hot peers, for a heartbeat that has no traffic rate.
+   */
   private void followRoles(RegionInfo region) {
     followMovedPeers(HotKind.WRITE, region);
     if (!reportsPeers.containsKey(region.leaderStoreId())) {
@@ -197,8 +202,8 @@ public final class HotPeers {
   }
 
   /**
-   * Under an even load every region is hot, so half of the table is reserved for regions with at
-   * least twice the threshold.
+   * Whether the table has room for the peer. Under an even load every region is hot, so half of the
+   * table is reserved for regions with at least twice the threshold.
    */
   private static boolean hasRoom(Table table, RegionInfo region, Peer peer, boolean twiceAsHot) {
     return table.storesOf.size() < (twiceAsHot ? REGIONS_MAX : REGIONS_MAX / 2)
@@ -246,7 +251,10 @@ public final class HotPeers {
     }
   }
 
-  /** Where only the leader's reads are known, the entry follows the leader. */
+  /**
+   * Moves the read entry to the current leader. Used for stores that report only the leader's
+   * reads.
+   */
   private void followLeader(RegionInfo region) {
     Table table = table(HotKind.READ);
     List<Long> stores = table.storesOf.get(region.id());
@@ -361,7 +369,7 @@ public final class HotPeers {
     return keepsBalance(regionId, source, target, false);
   }
 
-  /** The same for a transfer of the region's leader. */
+  /** Like {@link #moveKeepsBalance}, for a leader transfer. */
   public boolean transferKeepsBalance(long regionId, long source, long target) {
     return keepsBalance(regionId, source, target, true);
   }

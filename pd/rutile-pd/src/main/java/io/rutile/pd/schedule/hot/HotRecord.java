@@ -32,7 +32,7 @@ public record HotRecord(
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Uses the field names of PD's API. */
+  /** Converts the record to JSON, with the field names of PD's API. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("update_time", updateMillis);

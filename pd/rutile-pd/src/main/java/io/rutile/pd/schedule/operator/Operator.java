@@ -141,7 +141,7 @@ public final class Operator {
     return steps.subList(current, steps.size());
   }
 
-  /** A merge moves no data, but may wait for its neighbor. */
+  /** The timeout of a step. A merge moves no data, but may wait for the other region. */
   private long timeoutNanos(OperatorStep step) {
     boolean merges = step instanceof OperatorStep.MergeRegion;
     double seconds =
@@ -199,14 +199,14 @@ public final class Operator {
             step instanceof OperatorStep.MoveLeader || step instanceof OperatorStep.LeaveJoint);
   }
 
-  /** The heap that the keys of a split take. */
+  /** The heap size of a split's keys. */
   long splitKeyBytes() {
     return steps.getFirst() instanceof OperatorStep.SplitInto split
         ? split.keys().stream().mapToLong(key -> ARRAY_BYTES + key.length).sum()
         : 0;
   }
 
-  /** The record of an ended split does not need its keys. */
+  /** Frees the keys of a finished split, which its record does not need. */
   void dropSplitKeys() {
     if (steps.getFirst() instanceof OperatorStep.SplitInto split) {
       steps =

@@ -41,7 +41,7 @@ public final class OperatorController {
   private final TreeMap<Long, Operator> running = new TreeMap<>();
   private final Map<Long, Long> resendAtNanos = new TreeMap<>();
 
-  /** In the order in which they ended. */
+  /** The recently ended operators by region ID, in the order in which they ended. */
   private final SequencedMap<Long, Operator> records =
       new LinkedHashMap<>() {
         @Override
@@ -330,8 +330,8 @@ public final class OperatorController {
   }
 
   /**
-   * The two operators of a merge always end together. One alone would block its region until it
-   * timed out.
+   * Ends the other region's operator of a merge. The two always end together, because one alone
+   * would block its region until it timed out.
    */
   private void endOtherHalf(OperatorStep.MergeRegion merge, Operator ended) {
     long otherId = merge.passive() ? merge.from().getId() : merge.into().getId();

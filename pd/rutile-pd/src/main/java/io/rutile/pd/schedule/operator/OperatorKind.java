@@ -4,7 +4,10 @@ package io.rutile.pd.schedule.operator;
 public enum OperatorKind {
   ADMIN("admin"),
   REPAIR("repair"),
-  /** Leaves an interrupted joint state. It moves no data, and blocks all other changes. */
+  /**
+   * An operator that leaves an interrupted joint state, which blocks all other changes. It moves no
+   * data.
+   */
   LEAVE_JOINT("replica"),
   MERGE("merge"),
   REPLICA("replica"),
@@ -19,7 +22,7 @@ public enum OperatorKind {
     this.wireName = wireName;
   }
 
-  /** Whether it replaces a running operator, and starts regardless of limits. */
+  /** Whether an operator of this kind replaces a running one, and starts regardless of limits. */
   public boolean isUrgent() {
     return this == ADMIN || this == REPAIR || this == LEAVE_JOINT;
   }

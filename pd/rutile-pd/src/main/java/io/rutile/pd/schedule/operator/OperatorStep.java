@@ -254,7 +254,10 @@ public sealed interface OperatorStep {
       return promoted.isEmpty() ? demoted.stream().map(Peer::getId).toList() : List.of();
     }
 
-    /** A single demotion has no joint state in which leadership could be transferred. */
+    /**
+     * Rejects a single demotion of the leader, because it has no joint state in which leadership
+     * could be transferred.
+     */
     @Override
     public @Nullable String obstacle(RegionInfo region) {
       boolean isSingle = promoted.isEmpty() && demoted.size() == 1;
@@ -366,7 +369,10 @@ public sealed interface OperatorStep {
       return passive && region.contains(from.getStartKey().toByteArray());
     }
 
-    /** PrepareMerge increments both the version and the conf_ver of the source. */
+    /**
+     * Whether the source has applied PrepareMerge, which increments both its version and its
+     * conf_ver.
+     */
     private boolean hasBegun(RegionInfo region) {
       return !passive && versions(region, from) == 1;
     }

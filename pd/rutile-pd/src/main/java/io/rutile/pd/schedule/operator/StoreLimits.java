@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class StoreLimits {
-  /** How TiKV's PD shows the absence of a limit. */
+  /** The value that TiKV's PD shows for an unlimited store. */
   private static final double UNLIMITED = 1e8;
 
   private static final double SMALL_COST = 0.2;
@@ -37,7 +37,7 @@ public final class StoreLimits {
 
   private record Key(long store, boolean gains) {}
 
-  /** A token is one full region. */
+  /** A token bucket, in which one token is one full region. */
   private static final class Bucket {
     private double tokens = Double.MAX_VALUE;
     private long filledNanos;

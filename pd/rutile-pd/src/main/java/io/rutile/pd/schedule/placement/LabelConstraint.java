@@ -8,7 +8,7 @@ import java.util.Locale;
 /**
  * A condition on a store label, which restricts where a placement rule puts peers.
  *
- * @param values used only by {@code in} and {@code notIn}
+ * @param values the values to compare with; used only by {@code in} and {@code notIn}
  */
 public record LabelConstraint(String key, Op op, List<String> values) {
   /** Engines whose stores match only rules that explicitly select them. */

@@ -9,7 +9,7 @@ import java.util.List;
  * A placement rule: every region in a key range needs {@code count} peers of a role, on stores that
  * match the constraints.
  *
- * @param index orders rules within the group; ties are ordered by ID
+ * @param index the rule's position in its group; ties are ordered by ID
  * @param override whether it overrides the group's earlier rules in its range
  * @param startKey the start key, inclusive; must not be modified
  * @param endKey the end key, exclusive, or empty if unbounded; must not be modified

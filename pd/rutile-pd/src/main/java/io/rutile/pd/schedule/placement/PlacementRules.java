@@ -34,8 +34,9 @@ import tools.jackson.databind.json.JsonMapper;
  * make changes one at a time, under a lock; {@link #current()} is thread-safe.
  *
  * <p>A cluster starts with the rule {@code pd/default}, derived from the {@code replication}
- * section. While that rule covers all keys, a change of the section is written to it, and {@code
- * max-replicas} shows its count. Its labels never replace the section's.
+ * section. While that rule covers all keys, changes to the section are written to the rule, and
+ * {@code max-replicas} shows the rule's count. The rule's location labels are never copied back to
+ * the section.
  */
 public final class PlacementRules {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -264,7 +265,7 @@ public final class PlacementRules {
     }
   }
 
-  /** {@code config} with the default rule's replica count. */
+  /** Returns {@code config} with {@code max-replicas} set to the default rule's count. */
   public PdConfig appliedTo(PdConfig config) {
     PlacementRule rule = defaultRule();
     if (rule == null || !config.replication().enablePlacementRules()) {

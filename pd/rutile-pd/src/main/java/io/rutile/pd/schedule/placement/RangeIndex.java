@@ -16,7 +16,7 @@ import java.util.function.Function;
  * tree over those, so memory is linear in their number however much they overlap.
  */
 final class RangeIndex<T> {
-  /** The segments from {@code first} up to but excluding {@code end}, and the rule's position. */
+  /** A rule's range, as the segments [{@code first}, {@code end}), and the index of the rule. */
   private record Span(int first, int end, int rule) {}
 
   private final List<T> rules;
@@ -24,7 +24,10 @@ final class RangeIndex<T> {
   /** The first key of each segment, beginning with the empty key. */
   private final byte[][] starts;
 
-  /** Sorted by first segment. The middle of any slice is the root of that slice's subtree. */
+  /**
+   * The interval tree, sorted by first segment. The middle element of any slice is the root of that
+   * slice's subtree.
+   */
   private final List<Span> spans = new ArrayList<>();
 
   /** The greatest end in each span's subtree. */

@@ -91,8 +91,8 @@ public final class RegionFitter {
   }
 
   /**
-   * Fits the rules from {@code first} on to the unassigned peers. Returns whether the best fit
-   * improved.
+   * Assigns the unassigned peers to the rules starting at index {@code first}. Returns whether the
+   * best fit improved.
    */
   private boolean fitFrom(int first) {
     boolean better = false;

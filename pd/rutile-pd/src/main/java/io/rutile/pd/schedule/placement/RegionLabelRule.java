@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A rule that labels the regions in some key ranges.
  *
- * @param index where two rules set the same label, the higher index wins
+ * @param index the rule's priority; if two rules set the same label, the higher index wins
  */
 public record RegionLabelRule(String id, int index, List<Label> labels, List<KeyRange> ranges) {
   /**

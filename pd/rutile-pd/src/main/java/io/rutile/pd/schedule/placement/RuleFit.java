@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The peers assigned to one placement rule.
  *
- * @param misfits those that need a role change
+ * @param misfits the assigned peers that need a role change
  * @param isolation the peers' isolation score by the rule's location labels; higher is better
  */
 public record RuleFit(PlacementRule rule, List<Peer> peers, List<Peer> misfits, double isolation) {

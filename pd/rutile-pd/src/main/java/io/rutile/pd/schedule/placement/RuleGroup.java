@@ -3,7 +3,7 @@ package io.rutile.pd.schedule.placement;
 /**
  * A group of placement rules.
  *
- * @param index orders groups; ties are ordered by ID
+ * @param index the group's position; ties are ordered by ID
  * @param override whether its rules override those of earlier groups
  */
 public record RuleGroup(String id, int index, boolean override) {

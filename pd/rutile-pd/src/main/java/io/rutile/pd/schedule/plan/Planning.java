@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param operators the running operators; read-only here
  * @param ids supplies new peer IDs, or 0 if none is available
- * @param random picks candidates
+ * @param random the source of randomness for picking candidates
  * @param rejectingLeaders stores to which no leader may be transferred
  * @param pinningLeaders stores from which no leader may be transferred
  * @param pinsHot whether a scheduler controls the placement of all hot regions
- * @param rules used only if placement rules are enabled
+ * @param rules the placement rules, used only if they are enabled
  * @param hot load statistics; read-only here
  * @param dryRun the only stores that may get a peer, if this is a {@linkplain #asDryRun dry run}
  */
@@ -85,7 +85,7 @@ public record Planning(
     return hot.isHot(region.id(), schedule().hotRegionCacheHitsThreshold());
   }
 
-  /** Whether balancing has to leave the region alone, because a scheduler would move it back. */
+  /** Whether balancers must not move the region, because another scheduler would move it back. */
   public boolean isPinned(RegionInfo region) {
     return pinsHot && isHot(region);
   }
@@ -114,7 +114,8 @@ public record Planning(
   }
 
   /**
-   * Returns a builder that adds no peer to an offline store, and moves no leader to an unfit one.
+   * Returns an operator builder that adds no peer to an offline store, and moves no leader to a
+   * store that may not lead.
    */
   public OperatorBuilder plan(String description, OperatorKind kind, RegionInfo region) {
     boolean joint = schedule().enableJointConsensus();

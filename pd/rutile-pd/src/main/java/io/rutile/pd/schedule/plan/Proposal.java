@@ -35,8 +35,8 @@ public record Proposal(List<List<Operator>> groups, String reason, boolean block
   }
 
   /**
-   * Returns this proposal if it has operators, and otherwise the next. Of two empty ones, the first
-   * obstacle is kept.
+   * Returns this proposal if it has operators, and otherwise the next. If both are empty and this
+   * one is blocked, returns this one.
    */
   public Proposal or(Supplier<Proposal> next) {
     if (!isEmpty()) {

@@ -50,10 +50,13 @@ public final class RegionScatterer {
     }
   }
 
-  /** By the hash of the name, which may be long; the least recently used comes first. */
+  /** The groups in LRU order, keyed by the hash of the name, which may be long. */
   private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** By store, the time since which every scatter request has found the store's peer pending. */
+  /**
+   * For each store ID, the time since which every scatter request has found the store's peer
+   * pending.
+   */
   private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 
   /**
@@ -107,7 +110,9 @@ public final class RegionScatterer {
     return operator == null ? Proposal.nothing("") : Proposal.of(operator);
   }
 
-  /** Whether a refusal is expected only briefly after a split, so that a retry can succeed. */
+  /**
+   * Whether a rejection reason is expected only briefly after a split, so that a retry can succeed.
+   */
   public static boolean isTransient(String refusal) {
     return refusal.endsWith(NO_LEADER)
         || refusal.endsWith(CATCHING_UP)

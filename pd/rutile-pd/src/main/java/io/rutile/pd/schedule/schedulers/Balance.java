@@ -47,9 +47,9 @@ final class Balance {
   }
 
   /**
-   * A leader moves if the source store's score exceeds the target store's. Transfers in flight at
-   * either store, in either direction, count against the move. Otherwise a store that is receiving
-   * leaders could look like one that should give them up.
+   * The score of a leader transfer's source. A leader moves if this exceeds the target's score.
+   * Transfers in flight at either store, in either direction, count against the move. Otherwise a
+   * store that is receiving leaders could look like one that should give them up.
    */
   static double leaderSourceScore(
       ClusterImage image, Influence influence, StoreInfo store, long tolerance) {
@@ -73,7 +73,7 @@ final class Balance {
     return configured > 0 ? (long) Math.max(1, configured) : LEADER_TOLERANCE;
   }
 
-  /** In MiB. */
+  /** The tolerated size difference, in MiB. */
   static long sizeTolerance(Planning planning) {
     ClusterImage image = planning.image();
     double ratio = planning.schedule().tolerantSizeRatio();
@@ -126,8 +126,8 @@ final class Balance {
   }
 
   /**
-   * Whether a region should move. As for leaders, but moves in flight are amplified because they
-   * take longer.
+   * Whether a region should move. The comparison is the same as for leaders, but moves in flight
+   * are amplified because they take longer.
    */
   static boolean movesRegion(
       Influence influence,

@@ -63,10 +63,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private static final double SETTLED_MARGIN = 0.05;
 
-  /** A store with this multiple of the mean load sheds leaders without waiting. */
+  /** A store with this multiple of the mean load transfers leaders away immediately. */
   private static final double URGENT_RATIO = 1.5;
 
-  /** With this multiple, it sheds leaders after a minute. */
+  /** A store with this multiple of the mean load transfers leaders away after a minute. */
   private static final double HIGH_RATIO = 1.2;
 
   private static final long HIGH_NANOS = 60 * NANOS;
@@ -115,8 +115,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   /**
-   * A possible move. Its ratio is the target's load afterwards over the source's now; lower is
-   * better.
+   * A possible move. Its ratio is the target's load after the move divided by the source's current
+   * load; lower is better.
    */
   private record Candidate(Operator operator, HotPeer peer, long target, double ratio) {}
 
@@ -133,9 +133,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       LongToDoubleFunction secondNorms) {}
 
   /**
-   * An overloaded store that has had nothing to move since {@code sinceNanos}, and its load then.
-   * It is searched less and less often, because the stores of a smaller zone stay overloaded
-   * forever.
+   * The search backoff of an overloaded store that has had nothing to move since {@code
+   * sinceNanos}, and its load at that time. The store is searched less and less often, because the
+   * stores of a smaller zone stay overloaded forever.
    */
   private record Stuck(long sinceNanos, long searchedNanos, double load) {
     private static final int WAIT_DIVISOR = 4;
@@ -302,7 +302,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return null;
   }
 
-  /** A follower is preferred, because moving a leader also shifts reads to a third store. */
+  /**
+   * Returns the best move from a store, or null. A follower is preferred, because moving a leader
+   * also shifts reads to a third store.
+   */
   private @Nullable Candidate bestMove(
       Planning planning, Search search, long source, boolean lasting, double maxRatio) {
     if (!lasting && !search.loadKind.byLeaders) {

@@ -164,7 +164,10 @@ public final class BalanceLeaderScheduler implements Scheduler {
     return planning.plan("balance-leader", OperatorKind.LEADER, region).leader(best.id()).build();
   }
 
-  /** The stores' load does not include transfers in flight, so hot leaders move one at a time. */
+  /**
+   * Whether transferring a hot leader keeps the load balanced. The stores' load does not include
+   * transfers in flight, so hot leaders move one at a time.
+   */
   private static boolean keepsLoadEven(
       Planning planning, Influence influence, RegionInfo region, StoreInfo target) {
     long source = region.leaderStoreId();

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class BalanceRegionScheduler implements Scheduler {
   public static final String NAME = "balance-region-scheduler";
 
-  /** The description of its operators. */
+  /** The description of this scheduler's operators. */
   public static final String MOVE = "balance-region";
 
   private static final int MAX_TRIES = 10;
@@ -47,9 +47,9 @@ public final class BalanceRegionScheduler implements Scheduler {
   private final RecentMoves recent = new RecentMoves();
 
   /**
-   * By source store, the time at which all attempts to pick a movable region failed. The store then
-   * gets one attempt per round for some seconds, because the stores of a smaller zone stay fuller
-   * than the others forever, and would take up most of each round.
+   * For each source store, the time at which all attempts to pick a movable region failed. The
+   * store then gets one attempt per round for some seconds, because the stores of a smaller zone
+   * stay fuller than the others forever, and would take up most of each round.
    */
   private final Map<Long, Long> failedNanos = new HashMap<>();
 

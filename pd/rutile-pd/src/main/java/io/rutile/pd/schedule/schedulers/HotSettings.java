@@ -10,14 +10,14 @@ import java.util.Map;
 /**
  * The settings of the hot region scheduler, under PD's keys.
  *
- * @param srcToleranceRatio a store is overloaded above this multiple of the mean
+ * @param srcToleranceRatio the multiple of the mean above which a store is overloaded
  * @param dstToleranceRatio the multiple of the mean that a target may reach in the second dimension
  * @param greatDecRatio the limit on the target's load after a move, relative to the source's before
  *     it
  * @param maxPeerNumber how many of a store's hottest peers are considered
  * @param readPriorities the first and second dimension for balancing reads
- * @param writeLeaderPriorities the same for writes by leader
- * @param writePeerPriorities the same for writes by peer
+ * @param writeLeaderPriorities the first and second dimension for balancing writes by leader
+ * @param writePeerPriorities the first and second dimension for balancing writes by peer
  * @param forbidRwType {@code read} or {@code write} to disable that kind, or {@code none}
  * @param minRates the rates below which a region is not worth moving
  * @param ignored settings of TiKV's PD that have no effect here, because this scheduler has one

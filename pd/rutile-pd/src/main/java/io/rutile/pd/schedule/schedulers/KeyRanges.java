@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The key ranges that a scheduler applies to. In PD's JSON, the keys are hexadecimal. Immutable.
  *
- * @param ranges empty for all keys
+ * @param ranges the ranges, or an empty list for all keys
  */
 public record KeyRanges(List<KeyRange> ranges) {
   public static final KeyRanges ALL = new KeyRanges(List.of());

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param engine {@code tikv} or {@code tiflash}
  * @param alias the user's name for the job
  * @param status {@code pending}, {@code running}, {@code finished} or {@code cancelled}
- * @param started null until it starts
- * @param ended null until it ends
+ * @param started the start time, or null if the job has not started
+ * @param ended the end time, or null if the job has not ended
  */
 record RangeJob(
     long id,

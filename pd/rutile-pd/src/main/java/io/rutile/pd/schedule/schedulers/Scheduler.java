@@ -15,17 +15,17 @@ public interface Scheduler {
 
   Proposal propose(Planning planning);
 
-  /** Whether it evicts the region's leader from the store. */
+  /** Whether this scheduler evicts the region's leader from the store. */
   default boolean evicts(StoreInfo store, RegionInfo region) {
     return rejectsLeaders(store);
   }
 
-  /** Whether it compares stores, which is misleading until every region has reported. */
+  /** Whether this scheduler compares stores, and so must wait until every region has reported. */
   default boolean balances() {
     return false;
   }
 
-  /** Whether it also needs the sizes of all regions. */
+  /** Whether this scheduler also needs the sizes of all regions. */
   default boolean balancesSizes(ScheduleConfig config) {
     return false;
   }
