@@ -57,7 +57,7 @@ public final class PolicyEdits {
 
   private static Rule require(Policy policy, String name) {
     return find(policy, name)
-        .orElseThrow(() -> new AccessException("no access rule names \"" + name + '"'));
+        .orElseThrow(() -> new AccessException("no access rule for \"" + name + '"'));
   }
 
   private static List<Rule> otherRules(Policy policy, String name) {

@@ -132,7 +132,7 @@ public final class LeaderSession implements AutoCloseable {
   private long timestamp() {
     long timestamp = oracle.allocate(1);
     if (timestamp == TimestampOracle.RETRY) {
-      throw ClusterException.unknown("the timestamp window is used up");
+      throw ClusterException.unknown("the TSO window is exhausted");
     }
     return timestamp;
   }

@@ -148,7 +148,8 @@ public final class ClusterRoutes {
     try {
       return Long.parseLong(id);
     } catch (NumberFormatException e) {
-      throw new HttpException(400, "scope must be cluster or store ids, but has " + id);
+      throw new HttpException(
+          400, "scope must be cluster or a list of store IDs, but contains " + id);
     }
   }
 

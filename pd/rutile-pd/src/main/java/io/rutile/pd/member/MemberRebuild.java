@@ -121,7 +121,8 @@ public final class MemberRebuild {
    * @throws MetaStoreException MEMBER if a rebuild is impossible or unsafe
    */
   public void run() {
-    LOG.error("corruption keeps the PD member from starting; trying to rebuild it", corruption);
+    LOG.error(
+        "PD member failed to start because its data is corrupt; trying to rebuild it", corruption);
     Path aside = self.directory().resolve("corrupt");
     try {
       MemberIdentity retired = identity;

@@ -42,9 +42,9 @@ public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
       if (!joins && !founds) {
         throw new MetaStoreException(
             MetaStoreException.Kind.MEMBER,
-            "initial-cluster-state is \"existing\", but there is no member's data in "
+            "initial-cluster-state is \"existing\", but there is no member data in "
                 + directory
-                + " and no cluster to join is named");
+                + " and join is not set");
       }
       known = joins ? join.get() : founder(flags, founders);
       file.save(known);

@@ -57,7 +57,7 @@ final class Probe {
         silentTicks = 0;
         failure = NO_ANSWER;
       } else {
-        failure = "another server answers";
+        failure = "a different server responded";
       }
     }
   }

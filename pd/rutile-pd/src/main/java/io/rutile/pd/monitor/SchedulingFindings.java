@@ -49,8 +49,8 @@ final class SchedulingFindings {
             Kind.SCHEDULING_STALLED,
             Severity.WARNING,
             stall.storeId() + "/" + stall.work().name().toLowerCase(Locale.ROOT),
-            work + stall.storeId() + " makes no progress",
-            "PD continues once the obstacle is gone. Fix it, or add a store.")
+            work + stall.storeId() + " is making no progress",
+            "PD continues once the cause is resolved. Fix it, or add a store.")
         .withDetails(List.of(stall.obstacle()));
   }
 

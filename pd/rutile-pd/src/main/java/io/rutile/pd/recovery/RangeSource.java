@@ -75,7 +75,7 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
   String describe() {
     String keys = Texts.format("[%s, %s)", Bytes.hex(range.start()), Bytes.hex(range.end()));
     if (copy == null) {
-      return keys + " has no copy and comes back empty";
+      return keys + " has no copy and is recreated empty";
     }
     Region from = copy.rows().getRegion();
     return Texts.format(

@@ -63,7 +63,7 @@ public final class Rebuild {
       answers = survey(seeds, stores);
       if (shortestSilence(answers) < SILENCE.toMillis()) {
         throw refused(
-            "a store still hears from a PD leader; stop all members of the old PD, or add this one"
+            "a store can still reach a PD leader; stop all members of the old PD, or add this one"
                 + " to it with --join");
       }
     }
@@ -96,7 +96,7 @@ public final class Rebuild {
       next.removeAll(asked);
     }
     if (copies.stream().noneMatch(Rebuild::isComplete)) {
-      throw refused("no store gave a copy of its metadata: " + failures);
+      throw refused("no store returned a copy of PD's metadata: " + failures);
     }
     return new StoreCopies.Answers(copies, failures);
   }
@@ -155,7 +155,8 @@ public final class Rebuild {
             LOG.atWarn()
                 .addKeyValue("status_addr", address)
                 .addKeyValue("error", reason)
-                .log("a store gave no copy of PD's metadata; PD merges it when the store returns"));
+                .log(
+                    "a store returned no copy of PD's metadata; PD merges it when the store returns"));
     MetadataCopy newest = newest(answers.copies());
     LOG.atInfo()
         .addKeyValue("cluster_id", Long.toUnsignedString(newest.clusterId()))

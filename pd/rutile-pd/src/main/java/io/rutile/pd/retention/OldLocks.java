@@ -158,7 +158,7 @@ final class OldLocks {
     if (heldMillis <= MAX_WAIT.toMillis()) {
       return false;
     }
-    about(LOG.atWarn(), lock).log("ending a transaction that has held GC back for over 24 hours");
+    about(LOG.atWarn(), lock).log("ending a transaction that has blocked GC for over 24 hours");
     return Futures.await(aborter.resolveRegion(lock, backoff));
   }
 
@@ -168,7 +168,7 @@ final class OldLocks {
       scanUpTo = Collections.max(clearUpTo.values());
       about(LOG.atInfo(), lock)
           .addKeyValue("keyspace_id", scope.keyspaceId())
-          .log("a running transaction holds the GC safe point back");
+          .log("a running transaction is blocking the GC safe point");
     }
   }
 

@@ -52,7 +52,7 @@ public final class PdRequestFilter implements RequestFilter {
       }
       case ScatterRegionRequest scatter -> checkScatter(tenant, scatter);
       // Every Go client opens this stream, but only those that use resource groups send on it.
-      case TokenBucketsRequest _ -> throw tenant.deny("draw on resource groups", Right.ADMIN);
+      case TokenBucketsRequest _ -> throw tenant.deny("use resource groups", Right.ADMIN);
       default -> throw RequestFilter.refusal(tenant, request);
     }
     return request;

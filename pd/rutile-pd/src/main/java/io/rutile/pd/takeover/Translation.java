@@ -161,7 +161,7 @@ public final class Translation {
         } catch (RutileException | IllegalArgumentException | ClassCastException left) {
           supported.replace(item, before);
           remarks.add(
-              "scheduler " + name + " continues with " + item + " = " + before + " for " + value);
+              "scheduler " + name + " keeps " + item + " = " + before + " instead of " + value);
         }
       });
       return supported;

@@ -40,7 +40,7 @@ class SchedulingFindingsTest {
     assertThat(SchedulingFindings.of(List.of(new Stall(Work.REMOVAL, 4, "no room")), REMOVING))
         .singleElement()
         .satisfies(finding -> {
-          assertThat(finding.summary()).isEqualTo("Removing store 4 makes no progress");
+          assertThat(finding.summary()).isEqualTo("Removing store 4 is making no progress");
           assertThat(finding.details()).containsExactly("no room");
         });
   }

@@ -56,7 +56,7 @@ class RangeRecoveryTest {
         .startsWith(
             "[, 6D) comes from region 10 on store 1 (version 3, log index 90)",
             "[6D, 74) comes from region 11 on store 2 (version 4, log index 0)",
-            "[74, ) has no copy and comes back empty");
+            "[74, ) has no copy and is recreated empty");
     assertThat(cluster.gaps).isEmpty();
     assertThat(shown.getLast().info()).startsWith("Dry run finished");
     assertThat(cluster.image().store(3).isRemoved()).isFalse();

@@ -64,7 +64,7 @@ class StoreStatesTest {
     sim.runSeconds(10);
 
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), new AdminOperators.Merge(23, 24)))
-        .isEqualTo("peers cannot be brought together");
+        .isEqualTo("cannot move the source's peers to the target's stores");
   }
 
   @ParameterizedTest

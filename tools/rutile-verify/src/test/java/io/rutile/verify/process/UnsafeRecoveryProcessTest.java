@@ -115,7 +115,7 @@ class UnsafeRecoveryProcessTest {
       String lost = loss.lost.get(0) + "," + loss.lost.get(1);
       ctl.run("unsafe", "remove-failed-stores", lost, "--dry-run");
       cluster.await("the plan", () -> stage(ctl).contains("Dry run finished"));
-      assertThat(stage(ctl)).contains("comes from region").doesNotContain("comes back empty");
+      assertThat(stage(ctl)).contains("comes from region").doesNotContain("is recreated empty");
       assertThat(loss.lost).noneMatch(store -> cluster.stateInPd(store).equals("Tombstone"));
       ctl.run("unsafe", "remove-failed-stores", lost);
       cluster.await("the recovery ends", () -> stage(ctl).contains("Unsafe recovery f"));

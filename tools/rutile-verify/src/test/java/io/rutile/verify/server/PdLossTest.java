@@ -128,7 +128,8 @@ class PdLossTest {
   void pdIsRebuiltFromTheStoresOnceTheOldOneIsGone() throws Exception {
     List<String> seeds = List.of(store.statusAddress());
     PdServerConfig second = cluster.member("second", pd.clientUrl(), pd.peerUrl(), List.of());
-    assertThatThrownBy(() -> PdImport.rebuild(second, seeds)).hasMessageContaining("still hears");
+    assertThatThrownBy(() -> PdImport.rebuild(second, seeds))
+        .hasMessageContaining("can still reach");
 
     long clusterId = pd.clusterId();
     long storeId = store.storeId();

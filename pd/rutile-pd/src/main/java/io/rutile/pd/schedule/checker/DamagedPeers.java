@@ -133,7 +133,7 @@ public final class DamagedPeers {
       return null;
     }
     if (soleSite(region, damaged.peer()) != null) {
-      return "dr-auto-sync needs a sound voter in this data center; add a store there, or run"
+      return "dr-auto-sync needs a healthy voter in this data center; add a store there, or run"
           + " `rutile pd-ctl operator add remove-damaged-peers "
           + store.id()
           + "`";
@@ -156,7 +156,7 @@ public final class DamagedPeers {
       return refill.reason();
     }
     if (orphan) {
-      return "the region has to get its missing peer first";
+      return "the region's missing peer must be added first";
     }
     return RegionInfo.isLearner(damaged.peer()) || leavesQuorumWithSpace(damaged)
         ? null

@@ -85,7 +85,7 @@ public final class RegionMerge {
       }
       Operator match = builder.build();
       if (match == null) {
-        return Proposal.nothing("peers cannot be brought together");
+        return Proposal.nothing("cannot move the source's peers to the target's stores");
       }
       steps.addAll(match.steps());
     }
