@@ -91,8 +91,8 @@ public final class Bulk {
 
   /**
    * Makes an import, or an export to a file, resumable: after any failure or crash, the same call
-   * continues where it stopped. It keeps its state in {@code file}, and deletes that when it is
-   * done. An unfinished export holds back GC for another hour.
+   * continues where it stopped. Progress is saved in {@code file}, which is deleted on completion.
+   * An unfinished export holds back GC for another hour.
    */
   public Bulk withCheckpoint(Path file) {
     return new Bulk(db, raw, progress, timestamp, requireNonNull(file, "file"));
@@ -127,7 +127,7 @@ public final class Bulk {
    * accepted. The stream stays open.
    *
    * @return the number of entries, including those written by earlier runs of a resumed import
-   * @throws ImportException if a line is bad, or reading or writing fails midway
+   * @throws ImportException if a line is invalid, or reading or writing fails midway
    * @throws IllegalArgumentException if the checkpoint belongs to a different input or destination
    */
   public long importFrom(InputStream in) throws IOException {

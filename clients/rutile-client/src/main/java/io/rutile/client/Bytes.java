@@ -30,7 +30,7 @@ public final class Bytes implements Comparable<Bytes> {
     return new Bytes(array);
   }
 
-  /** The backing array, which must not be changed. */
+  /** Returns the backing array, which must not be changed. */
   byte[] array() {
     return array;
   }
@@ -100,7 +100,7 @@ public final class Bytes implements Comparable<Bytes> {
   }
 
   /**
-   * Decodes what {@link #ofLong} has encoded.
+   * Decodes a number encoded by {@link #ofLong}.
    *
    * @throws IllegalStateException unless there are exactly eight bytes
    */

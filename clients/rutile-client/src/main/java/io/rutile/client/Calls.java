@@ -19,13 +19,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The boundary between the public API and the internal futures. It waits for them or moves their
- * completion off the I/O threads, and translates their results and failures.
+ * The boundary between the public API and the internal futures. It waits for a future or moves its
+ * completion off the I/O threads, and translates results and failures to the public types.
  */
 record Calls(Executor executor) {
   /**
-   * For the client's internal steps. They bypass the executor, because a caller that is waiting for
-   * them may be occupying its thread.
+   * Completes futures without the client's executor, for internal steps. A caller that is waiting
+   * for such a step may be occupying the executor's thread.
    */
   static final Calls DIRECT = new Calls(Runnable::run);
 
@@ -53,7 +53,9 @@ record Calls(Executor executor) {
     return async(request.thenAccept(response -> {}));
   }
 
-  /** {@code then} runs on the executor, so it may be the application's code. */
+  /**
+   * Applies {@code then} to the result on the executor, so {@code then} may be application code.
+   */
   <T, R> CompletableFuture<R> async(CompletableFuture<T> request, Function<T, R> then) {
     return request.handleAsync(
         (value, failure) -> {
@@ -65,7 +67,10 @@ record Calls(Executor executor) {
         this::execute);
   }
 
-  /** The request has already taken effect, so a rejected task must not replace its result. */
+  /**
+   * Runs a completion on the executor, or in the common pool if the executor rejects it. The
+   * request has already taken effect, so the rejection must not replace its result.
+   */
   private void execute(Runnable completion) {
     try {
       executor.execute(completion);
@@ -82,7 +87,10 @@ record Calls(Executor executor) {
     }
   }
 
-  /** The public exception for a failure. It is created here, so it has the caller's stack trace. */
+  /**
+   * Converts a failure to a public exception. The exception is created here so that it has the
+   * caller's stack trace.
+   */
   static RuntimeException translate(Throwable failure) {
     Throwable unwrapped = Futures.unwrap(failure);
     if (!(unwrapped instanceof RequestException e)) {
@@ -112,8 +120,9 @@ record Calls(Executor executor) {
   }
 
   /**
-   * Adds the tuple after a quoted key that packs one. It must start with a string, because many
-   * binary keys are valid tuples by accident.
+   * Adds the decoded tuple after the quoted key in a message, if the key is a packed tuple. Only
+   * tuples that start with a string are shown, because many binary keys are valid tuples by
+   * accident.
    */
   private static String withTuple(String message, byte @Nullable [] key) {
     if (key == null) {

@@ -22,8 +22,8 @@ public final class ClientOptions {
           null,
           Duration.ofSeconds(10),
           Duration.ofSeconds(20),
-          // Given the pool itself, CompletableFuture in Java 17 starts a thread per task on a small
-          // machine.
+          // Not the pool itself: on a small machine, Java 17's CompletableFuture replaces the
+          // common pool with a thread per task.
           ForkJoinPool.commonPool()::execute,
           Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
           new TransactionListener() {});

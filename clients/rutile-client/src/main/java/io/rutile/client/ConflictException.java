@@ -1,7 +1,7 @@
 package io.rutile.client;
 
 /**
- * The transaction lost to a concurrent one, through a write or read conflict, a deadlock or an
+ * The transaction was aborted by a write or read conflict with a concurrent one, a deadlock or an
  * expired lock. None of its writes is visible. Roll it back and start a new one, as {@link
  * Rutile#run} does.
  */

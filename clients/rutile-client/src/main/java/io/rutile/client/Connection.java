@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The threads and sockets of one client, from connecting to closing. */
+/** Owns the threads and sockets of one client. */
 final class Connection implements AutoCloseable {
   private static final int CPUS_PER_IO_THREAD = 4;
   private static final int IO_THREADS_MAX = 4;
@@ -101,7 +101,7 @@ final class Connection implements AutoCloseable {
     return cluster;
   }
 
-  /** The ID of an enabled keyspace. */
+  /** Looks up the ID of a keyspace. Fails unless the keyspace is enabled. */
   CompletableFuture<Integer> keyspaceId(String name, Duration timeout) {
     return cluster
         .askPd(pd -> pd.loadKeyspace(name), new Backoff(cluster, timeout))

@@ -185,8 +185,9 @@ public final class Expiring {
   }
 
   /**
-   * The index only supplies candidates. Each key's latest value is checked under a lock, so
-   * concurrent sweepers queue instead of conflicting, and only the first one deletes the key.
+   * Deletes the expired keys of one batch. The index only supplies candidates. Each key's latest
+   * value is checked under a lock, so concurrent sweepers queue instead of conflicting, and only
+   * the first one deletes the key.
    */
   private int sweep(Transaction txn, List<Bytes> indexKeys) {
     Map<Bytes, Bytes> latest =

@@ -15,9 +15,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One export. Its checkpoint has only the timestamp and an ID, which names the partial file and the
- * GC hold: the partial file's last complete line says where to continue. Owned by the calling
- * thread.
+ * Runs one export. The checkpoint holds only the timestamp and an ID, which names the partial file
+ * and the GC hold. A resumed export continues after the partial file's last complete line. Owned by
+ * the calling thread.
  */
 final class Exporter {
   private static final Duration HOLD_TTL = Duration.ofMinutes(5);
@@ -71,7 +71,7 @@ final class Exporter {
     return checkpoint.isPresent() ? resumably(target, checkpoint.get()) : once(target);
   }
 
-  /** A pipe or a device must not be replaced by a file. */
+  /** Writes directly to a pipe or device, which must not be replaced by a regular file. */
   private Bulk.Export toDevice(Path file) throws IOException {
     if (checkpoint.isPresent()) {
       throw new IllegalArgumentException(

@@ -147,8 +147,8 @@ final class Importer {
   }
 
   /**
-   * If a raw batch is rejected after its first region was written, the failure is undetermined and
-   * the rejection is its cause.
+   * Returns whether the cluster rejected the write. A raw batch that is rejected after its first
+   * region was written fails as undetermined, with the rejection as its cause.
    */
   private static boolean isRefusal(RutileClientException e) {
     return e instanceof RejectedException
@@ -158,7 +158,9 @@ final class Importer {
   }
 
   /**
-   * @param lastSent the last line that may have been written too, or 0
+   * Creates the exception for a failed import, with a message that says which lines were written.
+   *
+   * @param lastSent the last line that may also have been written, or 0
    */
   private ImportException stopped(String where, Exception cause, long lastSent) {
     String written =

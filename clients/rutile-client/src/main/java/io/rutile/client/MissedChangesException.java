@@ -1,8 +1,8 @@
 package io.rutile.client;
 
 /**
- * Rows under a {@link Watch} changed in a way that it cannot deliver. Read them again at a new
- * timestamp, and watch from there; the old watch's checkpoint is of no use.
+ * The data under a {@link Watch} changed in a way that the watch cannot deliver. Read the keys
+ * again at a new timestamp, and watch from there; the old watch's checkpoint cannot be used.
  */
 public final class MissedChangesException extends RutileClientException {
   /** Creates an exception with the given message. */

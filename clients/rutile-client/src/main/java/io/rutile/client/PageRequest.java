@@ -55,7 +55,10 @@ final class PageRequest {
     }
   }
 
-  /** Reads away from the boundary, and one entry further to learn whether there are more. */
+  /**
+   * Returns the scan for this page. It starts at the boundary, and reads one extra entry to detect
+   * whether another page follows.
+   */
   ScanSpec toScan() {
     byte[] start = boundary == null || down ? scan.start() : boundary;
     byte[] end = boundary == null || !down ? scan.end() : boundary;

@@ -56,7 +56,7 @@ public final class RawKv implements KeyReader {
     return new RawKv(new RawOps(ops.router(), timeout, ops.atomic()), calls, ttlSeconds);
   }
 
-  /** A view whose futures complete on the I/O threads instead of the client's executor. */
+  /** Returns a view whose futures complete on the I/O threads instead of the client's executor. */
   RawKv direct() {
     return new RawKv(ops, Calls.DIRECT, ttlSeconds);
   }
@@ -86,7 +86,7 @@ public final class RawKv implements KeyReader {
     return new Scan(calls, ops::scan, range);
   }
 
-  /** Returns how long a key has left; nothing if it does not exist or never expires. */
+  /** Returns the remaining TTL of a key, or empty if the key does not exist or never expires. */
   public Optional<Duration> ttl(Bytes key) {
     return toTtl(Calls.await(ops.ttlSeconds(key.array())));
   }

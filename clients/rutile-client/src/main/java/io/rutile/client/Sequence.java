@@ -8,13 +8,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Hands out IDs that are unique among all sequences on one key, in any process. They start at 1, or
+ * Allocates IDs that are unique among all sequences on one key, in any process. They start at 1, or
  * above the {@linkplain Transaction#add counter} that the key already holds.
  *
- * <p>It reserves a block of IDs in a transaction of its own, and serves them from memory. So the
- * IDs of one instance increase, those of different instances interleave, and any that go unused are
- * skipped for good. Keep one instance for each key. It is thread-safe, also inside a transaction,
- * unless that transaction locks the sequence's key.
+ * <p>A sequence reserves a block of IDs in a separate transaction, and serves them from memory. So
+ * the IDs of one instance increase, those of different instances interleave, and unused IDs are
+ * skipped permanently. Keep one instance for each key. It is thread-safe, and may be used inside a
+ * transaction unless that transaction locks the sequence's key.
  *
  * <p><b>IDs repeat if the key is rewound</b>, as it is by a flashback, a restore, an import of an
  * older export, or its deletion. Running instances do not notice, and keep serving blocks that will
@@ -29,7 +29,7 @@ public final class Sequence {
   /** The last ID of the newest block, which may still be pending. Guarded by {@code this}. */
   private CompletableFuture<Long> block = completedFuture(0L);
 
-  /** The IDs of that block that no caller has claimed. Guarded by {@code this}. */
+  /** The number of unclaimed IDs in the newest block. Guarded by {@code this}. */
   private int unclaimed;
 
   /**
@@ -70,8 +70,9 @@ public final class Sequence {
   }
 
   /**
-   * An undetermined reservation at worst leaves a gap in the IDs. It is reported as unavailable,
-   * because the caller could mistake its commit token for that of the caller's own transaction.
+   * Reserves a block. An undetermined reservation at worst leaves a gap in the IDs. It is reported
+   * as unavailable, because the caller could mistake its commit token for that of the caller's own
+   * transaction.
    */
   private CompletableFuture<Long> reserve() {
     return reserveBlock

@@ -201,7 +201,7 @@ public final class Transaction implements KeyReader, AutoCloseable {
     return txn.mayHaveCommitted();
   }
 
-  /** Whether its commit was in doubt, and is now known not to have happened. */
+  /** Returns whether the commit was undetermined, and is now known not to have happened. */
   boolean wasLost() {
     return txn.wasLost();
   }

@@ -37,7 +37,10 @@ public final class TransactionOptions {
 
   private record Isolation(boolean serializable, long readSetBytes) {}
 
-  /** A null request timeout is the client's, and a null settle timeout is the request timeout. */
+  /**
+   * If {@code request} is null, the client's timeout applies. If {@code settle} is null, the
+   * request timeout applies.
+   */
   private record Timeouts(@Nullable Duration request, Duration retry, @Nullable Duration settle) {}
 
   private final boolean pessimistic;

@@ -111,7 +111,7 @@ final class TransactionRun {
 
   private boolean isRetryable(RutileClientException failure) {
     if (current != null && current.mayHaveCommitted()) {
-      return false; // The body has committed, so the failure is another transaction's.
+      return false; // The body committed this transaction, so the failure comes from another one.
     }
     return failure instanceof ConflictException
         || (failure instanceof UnavailableException && current != null && current.wasLost());

@@ -40,7 +40,7 @@ final class TupleCodec {
 
   private static final int INTEGER_BYTES_MAX = 0xff;
 
-  /** Keeps arbitrary bytes from overflowing the stack. */
+  /** Limits nesting, so that decoding arbitrary bytes cannot overflow the stack. */
   private static final int DEPTH_MAX = 100;
 
   private TupleCodec() {}
@@ -112,7 +112,9 @@ final class TupleCodec {
     out.write(NULL);
   }
 
-  /** The magnitude in as few bytes as possible, all inverted for a negative number. */
+  /**
+   * Writes the magnitude in as few bytes as possible, with all bits inverted for a negative number.
+   */
   private static void writeInteger(ByteArrayOutputStream out, BigInteger number) {
     BigInteger magnitude = number.abs();
     int length = (magnitude.bitLength() + Byte.SIZE - 1) / Byte.SIZE;
@@ -152,7 +154,7 @@ final class TupleCodec {
     return switch (code) {
       case NULL -> {
         if (depth > 0) {
-          in.get(); // the escape
+          in.get(); // Skip the escape byte.
         }
         yield null;
       }
@@ -194,7 +196,7 @@ final class TupleCodec {
     while (!skipEnd(in)) {
       if (in.get() == NULL) {
         out.write(in.array(), from, in.position() - from);
-        in.get(); // the escape
+        in.get(); // Skip the escape byte.
         from = in.position();
       }
     }

@@ -40,7 +40,7 @@ final class WriteRound {
     return entries;
   }
 
-  /** The entries from index {@code from} up to but excluding {@code to}. */
+  /** Returns the entries from index {@code from} up to but excluding {@code to}. */
   WriteRound slice(int from, int to) {
     WriteRound slice = new WriteRound();
     entries.subList(from, to).forEach(slice::add);

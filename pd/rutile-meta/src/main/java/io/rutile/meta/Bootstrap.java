@@ -9,12 +9,12 @@ import java.util.List;
  * The bootstrap configuration of a member that has nothing on disk.
  *
  * @param members the initial members and their addresses
- * @param founder whether this member founds the group with them, all starting from the same
+ * @param founder whether this member is one of the initial members, which all start from the same
  *     configuration. Otherwise it was added to a running group, has no vote yet, and gets its state
  *     from the leader
  */
 public record Bootstrap(List<MemberRecord> members, boolean founder) {
-  /** The index of the snapshot that founders start from. */
+  /** The index of the snapshot that the initial members start from. */
   static final long FIRST_INDEX = 1;
 
   public Bootstrap {
@@ -29,7 +29,7 @@ public record Bootstrap(List<MemberRecord> members, boolean founder) {
     return new Bootstrap(members, false);
   }
 
-  /** The initial snapshot. A joining member's has no Raft configuration. */
+  /** Returns the initial snapshot. A joining member's has no Raft configuration. */
   MetaSnapshot firstSnapshot() {
     MetaSnapshot.Builder base =
         MetaSnapshot.newBuilder().setRevision(MvccState.FIRST_REVISION).addAllMembers(members);

@@ -19,7 +19,7 @@ final class ElectionRetry {
   private final RaftNode node;
   private final RandomGenerator random;
 
-  /** An election takes two disk writes and a network round trip. */
+  /** The minimum delay, which allows for an election's two disk writes and network round trip. */
   private final int minTicks;
 
   private final int firstWindow;

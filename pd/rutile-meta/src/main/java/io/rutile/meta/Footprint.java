@@ -10,15 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The space that metadata takes, or that a write may add.
+ * The memory that metadata uses, or that a write may add.
  *
- * @param totalBytes heap, including history
- * @param liveBytes heap without history, which no compaction frees
- * @param essentialBytes the part of that which running servers depend on: leases, their keys, the
- *     keys through which TiDB and its tools coordinate, and the bounded history of gaps
- * @param dataBytes the length of the live keys and values
+ * @param totalBytes the heap usage, including history
+ * @param liveBytes the heap usage excluding history; compaction cannot free it
+ * @param essentialBytes the part of {@code liveBytes} that running servers depend on: leases, their
+ *     keys, the keys through which TiDB and its tools coordinate, and the bounded history of gaps
+ * @param dataBytes the total length of the live keys and values
  * @param parsedBytes an allowance for the objects that the leader parses from live values, which
- *     the other figures leave out
+ *     the other figures exclude
  */
 public record Footprint(
     long totalBytes, long liveBytes, long essentialBytes, long dataBytes, long parsedBytes) {
@@ -30,7 +30,7 @@ public record Footprint(
   private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
   private static final ByteString GAPS = ByteString.copyFromUtf8(GapRecord.HISTORY);
 
-  /** The footprint of a key, given its newest version and its size including history. */
+  /** Returns the footprint of a key, given its newest version and its size including history. */
   public static Footprint of(@Nullable KeyValue newest, long totalBytes) {
     if (newest == null) {
       return new Footprint(totalBytes, 0, 0, 0, 0);
@@ -46,7 +46,9 @@ public record Footprint(
     return new Footprint(totalBytes, live, essential ? live : 0, data, ParsedCopies.bytes(newest));
   }
 
-  /** The most that a transaction adds to the state, whichever of its branches run. */
+  /**
+   * Returns an upper bound on what a transaction adds to the state, whichever of its branches run.
+   */
   static Footprint growth(MvccState state, TxnRequest request) {
     Footprint sum = NONE;
     for (List<RequestOp> branch : List.of(request.getSuccessList(), request.getFailureList())) {
@@ -73,12 +75,12 @@ public record Footprint(
     return new Footprint(total, live, after.essentialBytes > 0 ? live : 0, data, parsed);
   }
 
-  /** The heap that only a deletion frees. */
+  /** Returns the heap that only a deletion frees. */
   public long retainedBytes() {
     return liveBytes + parsedBytes;
   }
 
-  /** The heap that a compaction can free. */
+  /** Returns the heap that a compaction can free. */
   public long historyBytes() {
     return totalBytes - liveBytes;
   }

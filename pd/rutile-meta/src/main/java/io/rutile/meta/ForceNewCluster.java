@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Entries that only the others had are lost, and may include {@link Reservations}.
  */
 public final class ForceNewCluster {
-  /** Values that the store's owner reserves in it and must never allocate twice. */
+  /** Values that the store's owner reserves in the store and must never allocate twice. */
   @FunctionalInterface
   public interface Reservations {
     /**
@@ -101,7 +101,8 @@ public final class ForceNewCluster {
       self = now == null ? self : now;
     }
     if (self != null && machine.member(options.memberId()) == null) {
-      machine.changeMember(self); // the log ends with this member's uncommitted removal
+      machine.changeMember(
+          self); // The log ends with this member's uncommitted removal, so undo it.
     }
     others.remove(options.memberId());
     return others;
@@ -128,7 +129,7 @@ public final class ForceNewCluster {
     try {
       machine.apply(command);
     } catch (MetaStoreException refused) {
-      // A refused command leaves the state unchanged, as it would have on the leader.
+      // A rejected command leaves the state unchanged, as it would have on the leader.
     }
   }
 

@@ -30,7 +30,10 @@ public final class HistoryCompactor {
     this.store = store;
   }
 
-  /** Call periodically. Blocks until the compaction commits, if one is due. */
+  /**
+   * Compacts the history if that is due, and blocks until the compaction commits. Call
+   * periodically.
+   */
   public void run() {
     long now = clock.monotonicNanos();
     if (samples.isEmpty() || now - samples.getLast().nanos >= SAMPLE_NANOS) {

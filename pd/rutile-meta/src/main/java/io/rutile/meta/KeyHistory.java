@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * lock: the apply thread replaces the whole history. Version 0 is a tombstone.
  */
 final class KeyHistory {
-  /** The objects that hold a version, beyond its key and value. */
+  /** The heap overhead of a version, excluding its key and value. */
   static final int VERSION_BYTES = 160;
 
-  /** A key's entries in the map, in a snapshot and in the lease table. */
+  /** The heap overhead of a key's entries in the map, in a snapshot and in the lease table. */
   static final int KEY_BYTES = 192;
 
   private static final int PIECE_BYTES = 32 << 10;
@@ -83,13 +83,13 @@ final class KeyHistory {
     return new KeyHistory(extended, bytes + weight(version));
   }
 
-  /** The entry at {@code revision}, or null if the key did not exist then. */
+  /** Returns the entry at {@code revision}, or null if the key did not exist then. */
   @Nullable KeyValue at(long revision) {
     int index = indexAt(revision);
     return index < 0 || isDeletion(versions[index]) ? null : versions[index];
   }
 
-  /** The index of the newest version at or below {@code revision}, or -1. */
+  /** Returns the index of the newest version at or below {@code revision}, or -1. */
   private int indexAt(long revision) {
     int low = 0;
     int high = versions.length - 1;
@@ -104,7 +104,7 @@ final class KeyHistory {
     return high;
   }
 
-  /** The versions at or above {@code revision}, in ascending order. */
+  /** Returns the versions at or above {@code revision}, in ascending order. */
   List<KeyValue> since(long revision) {
     int from = indexAt(revision - 1) + 1;
     return Arrays.asList(versions).subList(from, versions.length);

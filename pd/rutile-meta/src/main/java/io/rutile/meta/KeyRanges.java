@@ -12,12 +12,15 @@ import java.util.Comparator;
 public final class KeyRanges {
   public static final Comparator<ByteString> ORDER = KeyRanges::compare;
 
-  /** The end that means "no upper bound". */
+  /** The range end that means "no upper bound". */
   public static final ByteString TO_LAST = ByteString.copyFrom(new byte[] {0});
 
   private KeyRanges() {}
 
-  /** Unsigned and lexicographic. Protobuf's comparator creates two iterators for each call. */
+  /**
+   * Compares unsigned and lexicographically. Protobuf's comparator is avoided because it allocates
+   * two iterators per call.
+   */
   private static int compare(ByteString a, ByteString b) {
     int common = Math.min(a.size(), b.size());
     for (int i = 0; i < common; i++) {
@@ -29,7 +32,7 @@ public final class KeyRanges {
     return Integer.compare(a.size(), b.size());
   }
 
-  /** End of the range of all keys that start with {@code prefix}. */
+  /** Returns the end of the range of all keys that start with {@code prefix}. */
   public static ByteString prefixEnd(ByteString prefix) {
     byte[] end = Bytes.prefixEnd(prefix.toByteArray());
     return end.length == 0 ? TO_LAST : UnsafeByteOperations.unsafeWrap(end);

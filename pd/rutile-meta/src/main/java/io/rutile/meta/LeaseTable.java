@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the store's thread. Reads through {@link LeaseView} are safe from any thread.
  */
 final class LeaseTable implements LeaseView {
-  /** A new leader renews all leases together, so any number can expire at once. */
+  /**
+   * The maximum number of leases to expire at a time. A new leader renews all leases together, so
+   * any number can expire at once.
+   */
   static final int EXPIRY_BATCH = 2_000;
 
   private static final class Lease {
@@ -40,7 +43,7 @@ final class LeaseTable implements LeaseView {
     this.clock = clock;
   }
 
-  /** Any thread. */
+  /** Returns the number of leases. Thread-safe. */
   int count() {
     return leases.size();
   }
@@ -97,7 +100,7 @@ final class LeaseTable implements LeaseView {
     }
   }
 
-  /** Up to {@link #EXPIRY_BATCH} expired leases. */
+  /** Returns up to {@link #EXPIRY_BATCH} expired leases. */
   List<Long> expired() {
     long now = clock.monotonicNanos();
     List<Long> over = new ArrayList<>();

@@ -5,15 +5,15 @@ import java.util.List;
 
 /** A read-only view of the lease table. Thread-safe. */
 public interface LeaseView {
-  /** In ascending order. */
+  /** Returns the IDs of all leases, in ascending order. */
   List<Long> ids();
 
   boolean exists(long leaseId);
 
-  /** Returns 0 for an unknown lease. */
+  /** Returns the TTL that the lease was granted with, or 0 for an unknown lease. */
   long grantedTtlSeconds(long leaseId);
 
-  /** By this member's deadline. Returns -1 for an unknown lease. */
+  /** Returns the seconds until this member's deadline for the lease, or -1 for an unknown lease. */
   long remainingSeconds(long leaseId);
 
   /** Keys attached to the lease, in key order. */

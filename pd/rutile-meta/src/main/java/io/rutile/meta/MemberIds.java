@@ -13,24 +13,31 @@ import java.util.Map;
 /** Derives member and cluster IDs. */
 public final class MemberIds {
   /**
-   * The default {@code initial-cluster-token}. It is not hashed, so that founders may run releases
-   * that ignore the token.
+   * The default {@code initial-cluster-token}. It is left out of the hash, so that initial members
+   * may run releases that ignore the token.
    */
   public static final String DEFAULT_TOKEN = "pd-cluster";
 
   private MemberIds() {}
 
-  /** The ID of a founder: a hash of its peer URLs, which every member can compute. */
+  /**
+   * Returns the ID of an initial member: a hash of its peer URLs, which every member can compute.
+   */
   public static long founding(List<String> peerUrls) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()));
   }
 
-  /** The ID of a member that joins later. It includes the time, since URLs can be reused. */
+  /**
+   * Returns the ID of a member that joins later. It includes the time, since URLs can be reused.
+   */
   public static long joining(List<String> peerUrls, long nowMillis) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()) + "@" + nowMillis);
   }
 
-  /** A hash of the founders, used to reject messages from another cluster. */
+  /**
+   * Returns the group ID: a hash of the initial members, used to reject messages from another
+   * cluster.
+   */
   public static long group(List<MemberRecord> founders, String token) {
     List<String> ids = new ArrayList<>();
     founders.forEach(member -> ids.add(Long.toUnsignedString(member.getId())));

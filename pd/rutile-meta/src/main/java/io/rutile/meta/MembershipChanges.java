@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * Carries out membership changes, learner promotion and leader transfers.
  *
  * <p>A new member starts as a learner and is promoted once it has caught up, so that only running
- * members raise the quorum. A removal is refused if the remaining active voters would not be a
+ * members raise the quorum. A removal is rejected if the remaining active voters would not be a
  * quorum.
  *
  * <p>Owned by: the store's thread. Except for {@link #tick}, called only on the leader.
  */
 final class MembershipChanges {
-  /** The most entries that a learner may lag by when it is promoted. */
+  /** The maximum number of entries by which a learner may lag when it is promoted. */
   private static final long CAUGHT_UP_ENTRIES = 100;
 
   /** How long to look for a transfer target. A live member responds within two ticks. */
@@ -150,9 +150,9 @@ final class MembershipChanges {
   }
 
   /**
-   * Transfers leadership to {@code memberId}, or with 0 to the most up-to-date voter. Writes are
-   * blocked during a transfer, so an inactive member is never chosen. A new leader has not heard
-   * from every member yet, so this retries for a few ticks.
+   * Transfers leadership to {@code memberId}, or to the most up-to-date voter if it is 0. Writes
+   * are blocked during a transfer, so an inactive member is never chosen. A new leader has not
+   * heard from every member yet, so this retries for a few ticks.
    */
   void transfer(long memberId) {
     successor = memberId;
@@ -180,9 +180,9 @@ final class MembershipChanges {
   }
 
   /**
-   * After a failed transfer, the lease returns only once every voter has acknowledged a later
-   * entry, which one that is down never does. PD cannot serve without a lease, so the leader steps
-   * down: a new term voids the transfer too.
+   * Steps down if the lease stays revoked after a failed transfer. The lease is restored only once
+   * every voter has acknowledged a later entry, which never happens while a voter is down. PD
+   * cannot serve without a lease, and a new term also cancels the transfer.
    */
   private void resignIfLeaseless() {
     if (!node.leaseRevoked()) {

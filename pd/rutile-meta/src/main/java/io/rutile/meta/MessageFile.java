@@ -127,7 +127,7 @@ public final class MessageFile<M extends MessageLite> {
     }
   }
 
-  /** The encoded message in the contents of a file, or null if they are corrupt. */
+  /** Extracts the encoded message from the contents of a file. Returns null if they are corrupt. */
   public static @Nullable ByteString body(byte[] contents) {
     if (contents.length < HEADER_BYTES) {
       return null;

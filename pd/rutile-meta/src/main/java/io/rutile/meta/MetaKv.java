@@ -26,26 +26,26 @@ import org.jspecify.annotations.Nullable;
  * for a commit, so call it from a virtual thread, never from the store's thread or the cluster
  * loop.
  *
- * <p>A write that adds data is refused when the {@link SpaceQuota} is full. What a full cluster
- * must still be able to write goes through {@link #exempt} or {@link #limitedAbove}.
+ * <p>A write that adds data is rejected when the {@link SpaceQuota} is full. Writes that must
+ * succeed even then go through {@link #exempt} or {@link #limitedAbove}.
  */
 public final class MetaKv {
   /** How long a commit may take before its outcome counts as unknown. */
   private static final long COMMIT_TIMEOUT_MILLIS = 8_000;
 
-  /** For {@link #limitedAbove}: room for any ordinary document that has a fixed key. */
+  /** A threshold for {@link #limitedAbove} that fits any ordinary document with a fixed key. */
   public static final long DOCUMENT_BYTES = 64 << 10;
 
   private final MetaStore store;
   private final @Nullable SpaceQuota quota;
 
-  /** The size of the largest request that the quota cannot refuse. */
+  /** Requests up to this size are exempt from the quota. */
   private final long exemptBytes;
 
   /** The term that writes are fenced to, or 0 for any. */
   private final long term;
 
-  /** Without a quota. */
+  /** Creates a wrapper without a quota. */
   public MetaKv(MetaStore store) {
     this(store, null, 0, 0);
   }
@@ -61,19 +61,20 @@ public final class MetaKv {
     this.term = term;
   }
 
-  /** A view whose writes are refused outside {@code leaderTerm}. */
+  /** Returns a view whose writes are rejected outside {@code leaderTerm}. */
   public MetaKv inTerm(long leaderTerm) {
     return new MetaKv(store, quota, exemptBytes, leaderTerm);
   }
 
-  /** A view that ignores the quota, for PD's own bounded bookkeeping. */
+  /** Returns a view that ignores the quota, for PD's own bounded bookkeeping. */
   public MetaKv exempt() {
     return limitedAbove(Long.MAX_VALUE);
   }
 
   /**
-   * A view that applies the quota only to requests over {@code requestBytes}. For the few records
-   * that a full cluster must still be able to write, and that a client could inflate.
+   * Returns a view that applies the quota only to requests larger than {@code requestBytes}. Use it
+   * for the few records that must stay writable when the quota is full, but that a client could
+   * make arbitrarily large.
    */
   public MetaKv limitedAbove(long requestBytes) {
     return new MetaKv(store, quota, requestBytes, term);
@@ -83,7 +84,7 @@ public final class MetaKv {
     return store;
   }
 
-  /** The heap that the stored data takes; 0 without a quota. */
+  /** Returns the heap that the stored data takes; 0 without a quota. */
   public long heapBytes() {
     return quota == null ? 0 : quota.heapBytes();
   }
@@ -108,13 +109,13 @@ public final class MetaKv {
     return ByteBuffer.wrap(value).getLong();
   }
 
-  /** The locally applied value, or null. On the leader, it is the latest. */
+  /** Returns the locally applied value, or null. On the leader, it is the latest. */
   public byte @Nullable [] get(String path) {
     KeyValue pair = pair(path);
     return pair == null ? null : pair.getValue().toByteArray();
   }
 
-  /** The value as text, or null. */
+  /** Returns the value as text, or null. */
   public @Nullable String text(String path) {
     KeyValue pair = pair(path);
     return pair == null ? null : pair.getValue().toStringUtf8();
@@ -126,7 +127,7 @@ public final class MetaKv {
     return pairs.isEmpty() ? null : pairs.getFirst();
   }
 
-  /** All entries whose key starts with {@code prefix}, in key order. */
+  /** Returns all entries whose key starts with {@code prefix}, in key order. */
   public List<KeyValue> prefix(String prefix) {
     ByteString start = key(prefix);
     return store
@@ -196,7 +197,7 @@ public final class MetaKv {
         .build();
   }
 
-  /** A comparison that succeeds if the key does not exist. */
+  /** Returns a comparison that succeeds if the key does not exist. */
   public static Compare absent(String path) {
     return Compare.newBuilder()
         .setKey(key(path))
@@ -206,7 +207,7 @@ public final class MetaKv {
         .build();
   }
 
-  /** A comparison that succeeds if the key has this value. */
+  /** Returns a comparison that succeeds if the key has this value. */
   public static Compare equalTo(String path, byte[] value) {
     return Compare.newBuilder()
         .setKey(key(path))

@@ -40,7 +40,7 @@ final class MetaLog implements RaftStorage {
 
   private long truncatedTerm;
 
-  /** The last durable index, for any thread. */
+  /** The last durable index. Any thread may read it. */
   private volatile long storedIndex;
 
   /**
@@ -68,7 +68,8 @@ final class MetaLog implements RaftStorage {
     if (base.getAppliedIndex() < truncatedIndex) {
       throw corrupt("begins after index " + truncatedIndex + ", beyond the snapshot", null);
     }
-    // A crash during an install leaves the old log, whose uncommitted tail may pass the snapshot.
+    // A crash during a snapshot install leaves the old log, whose uncommitted tail may extend past
+    // the snapshot.
     if (base.getAppliedIndex() > lastIndex()
         || term(base.getAppliedIndex()) != base.getAppliedTerm()) {
       restart(base.getAppliedIndex(), base.getAppliedTerm());
@@ -79,12 +80,15 @@ final class MetaLog implements RaftStorage {
     storedIndex = lastIndex();
   }
 
-  /** Whether this is a founder's log that has never held an entry. Any thread. */
+  /** Returns whether this is an initial member's log that has never held an entry. Thread-safe. */
   boolean isBlank() {
     return storedIndex == Bootstrap.FIRST_INDEX;
   }
 
-  /** The first snapshot is saved before anything is logged, so a used log has lost its snapshot. */
+  /**
+   * Fails if the log has been used. Call when there is no snapshot: the first snapshot is saved
+   * before anything is logged, so a used log means that the snapshot was lost.
+   */
   static void requireUnused(RaftLog log) {
     if (log.state(GROUP) != null) {
       throw corrupt("is there, but the snapshot before it is missing", null);

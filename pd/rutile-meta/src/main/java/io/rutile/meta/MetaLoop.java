@@ -54,7 +54,7 @@ final class MetaLoop implements AutoCloseable {
   /** Log compaction keeps a fifth of a snapshot interval, for members that lag slightly. */
   private static final long RETAINED_LOG_DIVISOR = 5;
 
-  /** The log is held in memory, so large entries force a snapshot early. */
+  /** The log size that forces an early snapshot, because the log is held in memory. */
   private static final long SNAPSHOT_BYTES = Share.PD_LOG.bytes();
 
   /** Bounds the appends that queue up on a slow follower. */
@@ -122,7 +122,7 @@ final class MetaLoop implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("pd-meta").daemon().unstarted(this::run);
   }
 
-  /** Whether the configuration has voters and excludes this member. */
+  /** Returns whether the configuration has voters and excludes this member. */
   private boolean isRemoved(ConfState conf) {
     return conf.getVotersCount() > 0 && !MembershipChanges.contains(conf, options.memberId());
   }
@@ -194,7 +194,7 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  /** Call before the first {@link #runOnce}. */
+  /** Prepares the loop. Call before the first {@link #runOnce}. */
   void begin() {
     options.transport().members(machine.members());
     ticker.restart();
@@ -344,7 +344,7 @@ final class MetaLoop implements AutoCloseable {
     long startNanos = clock.monotonicNanos();
     Ready ready = node.ready();
     if (!node.isLeader() || node.leaseRevoked()) {
-      lease.revoke(); // before sending a message that could elect another member
+      lease.revoke(); // Revoke the lease before sending a message that could elect another member.
     }
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), startNanos);
@@ -389,7 +389,8 @@ final class MetaLoop implements AutoCloseable {
   }
 
   /**
-   * Processes the message at once, so that a snapshot in a Ready is always the one in this file.
+   * Steps a snapshot message and processes the resulting Ready immediately, so that a snapshot in a
+   * Ready always corresponds to this task's file.
    */
   private void receive(MetaTask.Install task) {
     try {
@@ -453,7 +454,7 @@ final class MetaLoop implements AutoCloseable {
     try {
       node.propose(ByteString.EMPTY, claim.toByteString());
       claimedTerm = node.term();
-      node.ping(); // the first heartbeat round establishes the lease
+      node.ping(); // The first heartbeat round establishes the lease.
     } catch (ProposalDroppedException e) {
       LOG.atDebug()
           .addKeyValue("term", node.term())
@@ -490,7 +491,8 @@ final class MetaLoop implements AutoCloseable {
           "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's Raft log", e);
     }
     machine.applied(entry.getIndex(), entry.getTerm());
-    // The commit index is not synced, and a power cut must not hide that a member has run.
+    // Snapshot after a conf change or a member's first start. The commit index is not synced, and a
+    // power failure must not lose the record that a member has run.
     if (entry.getEntryType() != EntryType.EntryNormal || machine.startedMembers() > started) {
       writeSnapshot();
       leaving = isRemoved(log.confState()) ? MetaStoreException.removed() : leaving;

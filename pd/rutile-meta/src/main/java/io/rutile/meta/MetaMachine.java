@@ -48,12 +48,12 @@ final class MetaMachine {
     return publishedMembers;
   }
 
-  /** How many members have published their client URLs. */
+  /** Returns how many members have published their client URLs. */
   int startedMembers() {
     return startedMembers;
   }
 
-  /** Whether the member was permanently removed. Any thread. */
+  /** Returns whether the member was permanently removed. Any thread. */
   boolean isRemoved(long id) {
     return publishedRemovals.contains(id);
   }
@@ -71,7 +71,7 @@ final class MetaMachine {
     appliedTerm = term;
   }
 
-  /** Whether the last claim came from this member in this term. */
+  /** Returns whether the last claim came from this member in this term. */
   boolean isClaimedBy(long member, long term) {
     return leaderId == member && leaderTerm == term;
   }
@@ -80,8 +80,8 @@ final class MetaMachine {
    * Applies one command.
    *
    * @return the response for its proposer
-   * @throws MetaStoreException if the command is refused, which changes nothing, or if its response
-   *     is too large
+   * @throws MetaStoreException if the command is rejected, which changes nothing, or if its
+   *     response is too large
    */
   @Nullable Object apply(MetaCommand command) {
     return switch (command.getCommandCase()) {
@@ -108,7 +108,10 @@ final class MetaMachine {
     };
   }
 
-  /** Only a conf change adds members, so an update cannot bring back a removed one. */
+  /**
+   * Updates an existing member. Only a conf change adds members, so an update cannot bring back a
+   * removed one.
+   */
   private void updateMember(MemberRecord record) {
     if (!members.containsKey(record.getId())) {
       throw memberNotFound();
@@ -138,7 +141,7 @@ final class MetaMachine {
     startedMembers = (int) members.keySet().stream().filter(this::hasRun).count();
   }
 
-  /** Whether the member has published its client URLs. */
+  /** Returns whether the member has published its client URLs. */
   boolean hasRun(long id) {
     MemberRecord member = members.get(id);
     return member != null && member.getClientUrlsCount() > 0;

@@ -25,8 +25,9 @@ public interface MetaStore extends AutoCloseable {
   CompletionStage<TxnResponse> txn(TxnRequest request);
 
   /**
-   * Like {@link #txn(TxnRequest)}, but refused unless this member serves as leader in {@code term}.
-   * A write prepared in one term must not land in a later one, even under the same leader.
+   * Like {@link #txn(TxnRequest)}, but rejected unless this member serves as leader in {@code
+   * term}. A write prepared in one term must not take effect in a later one, even under the same
+   * leader.
    */
   CompletionStage<TxnResponse> txn(TxnRequest request, long term);
 
@@ -54,22 +55,24 @@ public interface MetaStore extends AutoCloseable {
 
   CompletionStage<Void> compact(CompactionRequest request);
 
-  /** The latest locally applied revision. The first write creates revision 2, as in etcd. */
+  /**
+   * Returns the latest locally applied revision. The first write creates revision 2, as in etcd.
+   */
   long revision();
 
   /**
-   * The revision up to which all local watches have received their events. Completes on the watch
-   * thread, before any later event is delivered.
+   * Returns the revision up to which all local watches have received their events. Completes on the
+   * watch thread, before any later event is delivered.
    */
   CompletionStage<Long> deliveredRevision();
 
-  /** The oldest readable revision. */
+  /** Returns the oldest readable revision. */
   long compactRevision();
 
   /** Registers a watch; see {@link WatchSpec}. */
   WatchHandle watch(WatchSpec spec, WatchListener listener);
 
-  /** This member's view of the leadership. */
+  /** Returns this member's view of the leadership. */
   Leadership leadership();
 
   /** Calls the listener now and at each change of {@link #leadership()}, on the store's thread. */
@@ -77,7 +80,7 @@ public interface MetaStore extends AutoCloseable {
 
   List<MemberRecord> members();
 
-  /** A new member becomes a voter once it has caught up. */
+  /** Returns whether the member is a voter. A new member becomes one once it has caught up. */
   boolean isVoter(long memberId);
 
   /** Publishes the name and URLs of an existing member. */
@@ -89,12 +92,14 @@ public interface MetaStore extends AutoCloseable {
    */
   CompletionStage<Void> addMember(MemberRecord record);
 
-  /** Removes a member, which may be the leader. Refused if the rest would lack a quorum. */
+  /**
+   * Removes a member, which may be the leader. Fails if the remaining members would lack a quorum.
+   */
   CompletionStage<Void> removeMember(long memberId);
 
   /**
-   * Asks the leader to transfer leadership to this voter, or with 0 to the most up-to-date one.
-   * Best effort: nothing happens if the target is inactive.
+   * Asks the leader to transfer leadership to a voter, or to the most up-to-date voter if {@code
+   * memberId} is 0. Best effort: nothing happens if the target is inactive.
    */
   void transferLeadership(long memberId);
 

@@ -62,7 +62,7 @@ public final class MetaStoreException extends RutileException {
     return new MetaStoreException(Kind.CLOSED, "etcdserver: server stopped");
   }
 
-  /** For a founder that starts without the data of its earlier runs. */
+  /** Creates the error for an initial member that starts without the data of its earlier runs. */
   public static MetaStoreException dataLost(Path directory) {
     return new MetaStoreException(
         Kind.MEMBER,

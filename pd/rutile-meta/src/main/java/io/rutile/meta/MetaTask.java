@@ -14,19 +14,21 @@ sealed interface MetaTask {
   /** A MsgSnapshot with its synced file. {@code done} is always completed. */
   record Install(Message message, Path file, CompletableFuture<Void> done) implements MetaTask {}
 
-  /** This member's snapshot file is corrupt. */
+  /** Rewrites this member's snapshot file, which is corrupt. */
   record RewriteSnapshot() implements MetaTask {}
 
   record Unreachable(long memberId) implements MetaTask {}
 
   record SnapshotSent(long memberId, boolean delivered) implements MetaTask {}
 
-  /** Another member has shown that this one must not take part in the group. */
+  /**
+   * Stops this member, because another member has shown that it must not participate in the group.
+   */
   record Leave(MetaStoreException reason) implements MetaTask {}
 
   /**
-   * A write. {@code done} is always completed. With a nonzero term, it is refused unless this
-   * member leads in that term.
+   * Proposes a write. {@code done} is always completed. If {@code term} is not 0, the write is
+   * rejected unless this member leads in that term.
    */
   record Propose(MetaCommand.Builder command, long term, CompletableFuture<Object> done)
       implements MetaTask {}
@@ -41,7 +43,7 @@ sealed interface MetaTask {
 
   record AddLeadershipListener(LeadershipListener listener) implements MetaTask {}
 
-  /** Transfers leadership to a member, or with 0 to the most up-to-date one. */
+  /** Transfers leadership to a member, or to the most up-to-date one if {@code memberId} is 0. */
   record Transfer(long memberId) implements MetaTask {}
 
   record Wake() implements MetaTask {}

@@ -68,7 +68,7 @@ final class MvccState {
     return footprint.plus(Footprint.LEASE, leases.count());
   }
 
-  /** What one command changed. */
+  /** The events that one command produced. */
   record Change(long revision, List<Event> events) {}
 
   /** Applies the transaction, and calls {@code changed} if it wrote anything. */
@@ -174,7 +174,7 @@ final class MvccState {
     }
   }
 
-  /** The entry at revision {@code at}, or null. */
+  /** Returns the entry at revision {@code at}, or null. */
   @Nullable KeyValue get(ByteString key, long at) {
     KeyHistory history = histories.get(key);
     return history == null ? null : history.at(at);
@@ -208,7 +208,10 @@ final class MvccState {
     return histories.subMap(key, true, end, false);
   }
 
-  /** All versions share the map's copy of their key, which outlives the first of them. */
+  /**
+   * Returns the version with its key replaced by the map's instance, so that all versions share one
+   * copy of the key. The map's instance outlives the first version.
+   */
   KeyValue withStoredKey(KeyValue version) {
     ByteString stored = histories.ceilingKey(version.getKey());
     return stored != null && stored.equals(version.getKey())
@@ -305,7 +308,8 @@ final class MvccState {
       }
     }
     footprint = restored;
-    // In this order, a concurrent read either finds its revision or sees that it is compacted.
+    // Assign in this order, so that a concurrent read either finds its revision or sees that it is
+    // compacted.
     compactRevision = snapshot.getCompactRevision();
     histories = replacement;
     revision = snapshot.getRevision();

@@ -21,7 +21,10 @@ public final class ParsedCopies {
   public static final String GC = "/gc/";
   public static final String KEYSPACE_BARRIERS = "/keyspaces/service_safe_point/";
 
-  /** A list of short labels takes about six times its JSON; long strings take much less. */
+  /**
+   * The assumed ratio of parsed to stored size. A list of short labels takes about six times its
+   * JSON size; long strings take much less.
+   */
   private static final int BYTES_PER_STORED_BYTE = 7;
 
   private static final ByteString PD = ByteString.copyFromUtf8("/pd/");
@@ -46,7 +49,7 @@ public final class ParsedCopies {
 
   private static final ByteString RESOURCE_GROUPS = ByteString.copyFromUtf8("resource_group/");
 
-  /** The token bucket and statistics of a resource group. */
+  /** The heap size of a resource group's token bucket and statistics. */
   private static final int ACCOUNT_BYTES = 512;
 
   private ParsedCopies() {}

@@ -10,7 +10,7 @@ public interface PeerTransport extends AutoCloseable {
   /** Updates the members' addresses. Called whenever they change. */
   void members(List<MemberRecord> members);
 
-  /** Messages may be lost. */
+  /** Sends messages. They may be lost. */
   void send(List<Message> messages);
 
   /** Sends a MsgSnapshot with its file, closes the file, and reports the outcome to the store. */
@@ -19,7 +19,7 @@ public interface PeerTransport extends AutoCloseable {
   @Override
   void close();
 
-  /** For a single-member group. */
+  /** The transport of a single-member group. */
   PeerTransport NONE =
       new PeerTransport() {
         @Override

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's proposals in flight. Each completes exactly once: as applied, as refused, or with
+ * This member's proposals in flight. Each completes exactly once: as applied, as rejected, or with
  * an unknown outcome if leadership is lost first.
  *
  * <p>Owned by: the store's thread.

@@ -68,27 +68,27 @@ public final class RaftMetaStore implements MetaStore {
     loop.offer(new MetaTask.Leave(MetaStoreException.removed()));
   }
 
-  /** Whether this is a founder whose log has never held an entry. Any thread. */
+  /** Returns whether this is an initial member whose log has never held an entry. Any thread. */
   public boolean isBlankFounder() {
     return loop.isBlankFounder();
   }
 
-  /** Stops a founder that started empty, but is known to have run before. Any thread. */
+  /** Stops an initial member that started empty, but is known to have run before. Any thread. */
   public void reportDataLost() {
     loop.offer(new MetaTask.Leave(MetaStoreException.dataLost(loop.directory())));
   }
 
-  /** Whether the member's removal has been applied locally. Any thread. */
+  /** Returns whether the member's removal has been applied locally. Any thread. */
   public boolean isRemoved(long memberId) {
     return loop.machine().isRemoved(memberId);
   }
 
-  /** Any thread. */
+  /** Reports whether a snapshot was delivered to a member. Any thread. */
   public void reportSnapshot(long memberId, boolean delivered) {
     loop.offer(new MetaTask.SnapshotSent(memberId, delivered));
   }
 
-  /** Whether this member holds the leader lease in {@code term}. Cheap; any thread. */
+  /** Returns whether this member holds the leader lease in {@code term}. Cheap; any thread. */
   public boolean isLeaseValid(long term) {
     return loop.isLeaseValid(term);
   }
@@ -126,14 +126,14 @@ public final class RaftMetaStore implements MetaStore {
         .whenComplete((_, _) -> pending.accumulateAndGet(write, Footprint::minus));
   }
 
-  /** An upper bound on the transaction's footprint, both while pending and once applied. */
+  /** Returns an upper bound on the transaction's footprint, both while pending and once applied. */
   public Footprint growth(TxnRequest request) {
     Footprint puts = Footprint.growth(loop.machine().state(), request);
     long rest = Math.max(0, request.getSerializedSize() - puts.totalBytes());
     return puts.plus(new Footprint(rest, 0, 0, 0, 0));
   }
 
-  /** The growth of the transactions that are waiting to be applied. */
+  /** Returns the growth of the transactions that are waiting to be applied. */
   public Footprint pending() {
     return Objects.requireNonNull(pending.get());
   }
@@ -193,7 +193,7 @@ public final class RaftMetaStore implements MetaStore {
     return loop.machine().watches().passedRevision();
   }
 
-  /** The footprint of the keys, their history and the leases. */
+  /** Returns the footprint of the keys, their history and the leases. */
   public Footprint footprint() {
     return loop.machine().state().footprint();
   }

@@ -62,7 +62,10 @@ final class ReadBarriers {
     return UnsafeByteOperations.unsafeWrap(MetaKv.number(id));
   }
 
-  /** Also drops the reads that have timed out, which would pile up while there is no leader. */
+  /**
+   * Resends unanswered ReadIndex requests, and drops the reads that have timed out, which would
+   * otherwise pile up while there is no leader.
+   */
   void tick() {
     pending.values().forEach(read -> read.waiting.removeIf(CompletableFuture::isDone));
     pending.values().removeIf(read -> read.waiting.isEmpty());

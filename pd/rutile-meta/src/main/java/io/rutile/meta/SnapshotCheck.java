@@ -21,7 +21,7 @@ final class SnapshotCheck {
   private SnapshotCheck() {}
 
   /**
-   * Returns the snapshot.
+   * Validates a snapshot and returns it.
    *
    * @throws CorruptionException if it is invalid
    */

@@ -40,7 +40,9 @@ final class SnapshotParser extends AbstractParser<MetaSnapshot> {
             HistoryRecord.VERSIONS_FIELD_NUMBER,
             () -> history.addVersions(KeyHistory.packed(KeyValue.parseFrom(in))));
     history.mergeFrom(rest);
-    for (int i = 0; i < history.getVersionsCount(); i++) { // keep one copy of the key
+    for (int i = 0;
+        i < history.getVersionsCount();
+        i++) { // Share one copy of the key among all versions.
       KeyValue version = history.getVersions(i);
       if (version.getKey().equals(history.getKey())) {
         if (i == 0) {

@@ -92,7 +92,10 @@ final class SnapshotStore {
     return Snapshot.newBuilder().setMetadata(saved).build();
   }
 
-  /** Opens the described file; null if it was replaced since, or cannot be read. */
+  /**
+   * Opens the file for a snapshot returned by {@link #describe}. Returns null if the file has been
+   * replaced since, or cannot be read.
+   */
   @Nullable InputStream open(Snapshot described, Runnable rewrite) {
     try {
       return described.getMetadata().equals(saved) ? Files.newInputStream(path) : null;

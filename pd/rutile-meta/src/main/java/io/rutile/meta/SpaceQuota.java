@@ -17,16 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps what clients write within the heap, and refuses as little as it can. Every write passes
- * through here, but PD's own bookkeeping is never refused.
+ * Keeps the data that clients write within the heap, while rejecting as few writes as possible.
+ * Every write passes through here, but PD's own bookkeeping is never rejected.
  *
- * <p>History never causes a refusal: when it fills the space, its older half is compacted early.
- * When live data fills the space, only writes that add to it are refused. Two small reserves keep a
- * full cluster running: one for history, and one for {@linkplain Footprint essential} data.
+ * <p>History never causes a rejection: when it fills the space, its older half is compacted early.
+ * When live data fills the space, only writes that add to it are rejected. Two small reserves keep
+ * a full cluster running: one for history, and one for {@linkplain Footprint essential} data.
  *
- * <p>An early compaction spares the revisions that this member's watches still need. Clients'
- * writes wait for that delivery, which keeps the history bounded; PD's own writes do not. The
- * waiting writes share one short deadline, after which compaction no longer spares lagging watches.
+ * <p>An early compaction keeps the revisions that this member's watches still need. Clients' writes
+ * wait until those revisions are delivered, which keeps the history bounded; PD's own writes do not
+ * wait. The waiting writes share one short deadline, after which compaction ignores lagging
+ * watches.
  *
  * <p>Thread-safe, but call it only from threads that may block.
  */
@@ -39,7 +40,10 @@ public final class SpaceQuota {
   private static final String REMEDY =
       "delete keys, or raise RUTILE_HEAP (and quota-backend-bytes, if set) on every PD member";
 
-  /** A write is copied several times on its way through the log. */
+  /**
+   * The limit on pending writes. It is a fraction of the request memory, because a write is copied
+   * several times on its way through the log.
+   */
   private static final long PENDING_BYTES_MAX = Share.REQUESTS.bytes() / 8;
 
   private static final long DELIVERY_WAIT_MILLIS = 1_000;
@@ -58,8 +62,9 @@ public final class SpaceQuota {
   private long warnedAtCompaction = -1;
 
   /**
-   * @param quotaBytes limits the length of the live keys and values; 0 for no limit of its own
-   * @param heapLimit limits the heap that they take, with their history
+   * @param quotaBytes the limit on the total length of the live keys and values; 0 to use {@code
+   *     heapLimit}
+   * @param heapLimit the limit on their heap usage, including history
    */
   public SpaceQuota(RaftMetaStore store, long quotaBytes, long heapLimit) {
     this.store = store;
@@ -72,13 +77,16 @@ public final class SpaceQuota {
     return dataLimit;
   }
 
-  /** The heap that the stored data takes, with its history and parsed copies. */
+  /** Returns the heap that the stored data takes, with its history and parsed copies. */
   long heapBytes() {
     Footprint stored = store.footprint();
     return stored.totalBytes() + stored.parsedBytes();
   }
 
-  /** Reaches {@link #limitBytes} when the live data reaches either limit. */
+  /**
+   * Returns the quota usage, scaled so that it reaches {@link #limitBytes} when the live data
+   * reaches either limit.
+   */
   public long usedBytes() {
     Footprint stored = store.footprint();
     double heapShare = 1.0 * stored.retainedBytes() / heapLimit;
@@ -102,7 +110,10 @@ public final class SpaceQuota {
     return admit(() -> Footprint.LEASE, () -> store.grantLease(request));
   }
 
-  /** Proposes a write that is never refused, and does not queue behind clients for the lock. */
+  /**
+   * Proposes a write that is exempt from the quota. It does not wait for the lock behind clients'
+   * writes.
+   */
   CompletionStage<TxnResponse> exemptTxn(TxnRequest request, long term) {
     if (hasTooMuchHistory() && lock.tryLock()) {
       try {
@@ -134,7 +145,10 @@ public final class SpaceQuota {
     }
   }
 
-  /** Releases the lock while it waits. Returns false if delivery missed the deadline. */
+  /**
+   * Waits for the watches to receive their events, releasing the lock meanwhile. Returns false if
+   * delivery missed the deadline.
+   */
   private boolean awaitDelivery() {
     if (delivery.isDone()) {
       delivery =
@@ -153,7 +167,10 @@ public final class SpaceQuota {
     }
   }
 
-  /** Also logs the remedy, which etcd's clients are not told, once for each compaction. */
+  /**
+   * Creates the error for a full quota. Also logs how to fix it, once per compaction, because etcd
+   * clients do not receive that hint.
+   */
   private MetaStoreException refusal() {
     if (warnedAtCompaction != store.compactRevision()) {
       warnedAtCompaction = store.compactRevision();
@@ -193,7 +210,8 @@ public final class SpaceQuota {
       MetaKv.await(store.compact(CompactionRequest.newBuilder().setRevision(revision).build()));
       LOG.atInfo().addKeyValue("revision", revision).log("compacted history early to free memory");
     } catch (MetaStoreException e) {
-      if (e.kind() != Kind.COMPACTED) { // another compaction was faster
+      if (e.kind()
+          != Kind.COMPACTED) { // COMPACTED only means that another compaction got there first.
         throw e;
       }
     }

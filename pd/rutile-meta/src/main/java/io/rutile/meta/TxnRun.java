@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one transaction. It evaluates all comparisons, including nested ones, against the prior
- * state, then validates the chosen operations, and only then writes, so a refused transaction
+ * state, then validates the chosen operations, and only then writes, so a rejected transaction
  * changes nothing. Its writes share one revision, and its later reads see them.
  *
  * <p>Owned by: the apply thread.
@@ -51,7 +51,10 @@ final class TxnRun {
     return events;
   }
 
-  /** Call after the writes are published. */
+  /**
+   * Throws if reads were skipped because the response was too large. Call after the writes are
+   * published.
+   */
   void requireCompleteResponse() {
     if (readsSkipped) {
       throw invalid(
@@ -168,9 +171,10 @@ final class TxnRun {
   }
 
   /**
-   * A transaction may repeat a large range many times, and it must have the same effect on every
-   * member, so it cannot fail for lack of memory here. Once its reads exceed the budget, later ones
-   * are skipped, and the caller gets an error instead of the response.
+   * Reads a range within the read budget. A transaction may repeat a large range many times, and it
+   * must have the same effect on every member, so it cannot fail for lack of memory here. Once its
+   * reads exceed the budget, later ones are skipped, and the caller gets an error instead of the
+   * response.
    */
   private RangeResponse read(RangeRequest range) {
     long at = range.getRevision() > 0 ? range.getRevision() : revision;
@@ -185,7 +189,7 @@ final class TxnRun {
     return response;
   }
 
-  /** The version that a put creates. */
+  /** Returns the version that a put creates. */
   static KeyValue version(PutRequest put, @Nullable KeyValue old, long revision) {
     return KeyValue.newBuilder()
         .setKey(put.getKey())

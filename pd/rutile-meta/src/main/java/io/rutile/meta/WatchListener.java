@@ -11,6 +11,6 @@ public interface WatchListener {
   /** Returns false if the watch has ended and needs no more events. */
   boolean events(long revision, List<Event> events);
 
-  /** The watch needs a revision that has been compacted, and has ended. */
+  /** Called when the watch has ended because it needs a revision that has been compacted. */
   void compacted(long compactRevision);
 }

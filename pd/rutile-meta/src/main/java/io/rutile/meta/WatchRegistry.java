@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchRegistry {
   static final long BACKLOG_BYTES_MAX = Share.PD_WATCH_EVENTS.bytes() / 4;
 
-  /** The objects of an event, beyond its serialized size. */
+  /** The heap overhead of an event, in addition to its serialized size. */
   private static final int EVENT_BYTES = 128;
 
   private static final int LARGE_EVENT_BYTES = 4 << 10;
@@ -94,7 +94,10 @@ final class WatchRegistry {
 
   private long backlogBytes;
 
-  /** Not counted against the limit, so that one range delete cannot overflow the backlog. */
+  /**
+   * The size of the largest backlog entry. It is not counted against the limit, so that one range
+   * delete cannot overflow the backlog.
+   */
   private long largestEntryBytes;
 
   private long published;
@@ -152,7 +155,7 @@ final class WatchRegistry {
     schedule();
   }
 
-  /** The revision up to which the watches no longer need the history. Does not wait. */
+  /** Returns the revision up to which the watches no longer need the history. Does not wait. */
   synchronized long passedRevision() {
     return watches.isEmpty() ? published : delivered;
   }
@@ -232,7 +235,7 @@ final class WatchRegistry {
     private final boolean startsCompacted;
     private volatile boolean closed;
 
-    /** Owned by: the delivery thread. */
+    /** The next revision to deliver. Owned by the delivery thread. */
     private long nextRevision;
 
     Watch(WatchSpec spec, WatchListener listener) {
@@ -259,7 +262,10 @@ final class WatchRegistry {
       nextRevision = newest + 1;
     }
 
-    /** Stops at the first revision that the backlog does not hold in full for this watch. */
+    /**
+     * Delivers backlog entries up to the first revision that the backlog does not hold in full for
+     * this watch.
+     */
     private void deliverBacklog(List<Entry> entries) {
       for (Entry entry : entries) {
         long revision = entry.change.revision();

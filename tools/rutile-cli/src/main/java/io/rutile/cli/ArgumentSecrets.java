@@ -16,7 +16,10 @@ final class ArgumentSecrets {
   private static final Set<String> COMMANDS = Set.of("backup", "restore", "log-backup");
   private static final Pattern STORAGE_URL = Pattern.compile("(?i)(s3|oss|gc?s|azure|azblob)://");
 
-  /** The options of a URL, its user info, the value of a key flag, and an AES key by itself. */
+  /**
+   * Patterns for a URL's query string, a URL's user info, the value of a key or token flag, and a
+   * bare AES key.
+   */
   private static final List<Pattern> SECRETS =
       Stream.of(
               "\\?([\\w-]+=.*)",
@@ -29,8 +32,8 @@ final class ArgumentSecrets {
   private ArgumentSecrets() {}
 
   /**
-   * Masks secrets only for commands that can take them. Errors of other commands quote user keys,
-   * which can look like secrets.
+   * Masks secrets in a message, but only for commands that can take secrets. Errors of other
+   * commands quote user keys, which can look like secrets.
    */
   static String redact(String message, List<String> arguments) {
     boolean applies =

@@ -20,7 +20,10 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 final class ForegroundProcess {
   private static final Logger LOG = LoggerFactory.getLogger(ForegroundProcess.class);
 
-  /** Longer than components need to stop, and shorter than systemd's stop timeout. */
+  /**
+   * The default stop timeout. It is longer than components need to stop, and shorter than systemd's
+   * stop timeout.
+   */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   private final Duration stopTimeout;
@@ -35,10 +38,11 @@ final class ForegroundProcess {
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
-    // systemd and Kubernetes treat any nonzero exit status as a failure.
+    // Exit with status 0, because systemd and Kubernetes treat any other status as a failure.
     Signals.handle("TERM", () -> end("SIGTERM"));
     Signals.handle("INT", () -> end("SIGINT"));
-    // The default action would end the process. Scripts written for TiKV send it to log metrics.
+    // Ignore SIGUSR1, which would otherwise end the process. Scripts written for TiKV send it to
+    // log metrics.
     Signals.handle("USR1", () -> LOG.info("ignoring SIGUSR1; metrics are served at /metrics"));
   }
 
@@ -68,10 +72,11 @@ final class ForegroundProcess {
     try {
       start.run(process);
     } catch (RuntimeException e) {
-      // The caller prints it too, but a supervisor may keep only the log file.
+      // The caller prints the error too, but a supervisor may keep only the log file.
       LOG.error(Fatal.FATAL, "failed to start: {}", e.getMessage());
       process.stop();
-      process.stopWatchdog.interrupt(); // nothing hangs, and the caller decides how to exit
+      process.stopWatchdog
+          .interrupt(); // The components have stopped, so let the caller decide how to exit.
       throw e;
     }
 
@@ -84,7 +89,10 @@ final class ForegroundProcess {
     return component;
   }
 
-  /** Acknowledged writes are on disk, so a forced exit is no worse than a crash. */
+  /**
+   * Forces an exit if stopping takes too long. Acknowledged writes are on disk, so this is no worse
+   * than a crash.
+   */
   private void forceExitAfterTimeout() {
     Clock clock = Clock.system();
     if (!clock.awaitMonotonic(clock.monotonicNanos() + stopTimeout.toNanos())) {

@@ -18,7 +18,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile gateway}. */
+/**
+ * {@code rutile gateway}: runs a proxy for clients that cannot reach PD and the stores directly.
+ */
 @Command(
     name = "gateway",
     mixinStandardHelpOptions = true,

@@ -74,7 +74,7 @@ public final class Main implements Runnable {
     }
   }
 
-  /** Whether another non-daemon thread would keep the JVM alive. */
+  /** Returns whether another non-daemon thread would keep the JVM alive. */
   private static boolean hasOtherNonDaemonThreads() {
     Thread[] threads = new Thread[Thread.activeCount() + 1];
     int count = Thread.enumerate(threads);
@@ -103,7 +103,7 @@ public final class Main implements Runnable {
     List<String> words = List.of(arguments);
     CommandLine line =
         words.contains("generate-completion") ? commandLine() : commandLine(words::contains);
-    // A key or value that begins with @ does not name a file of arguments.
+    // For kv, an argument that begins with @ is a key or value, not an argument file.
     return line.setExpandAtFiles(words.indexOf("kv") != 0);
   }
 
@@ -129,7 +129,10 @@ public final class Main implements Runnable {
     line.getSubcommands().values().forEach(Main::provideVersion);
   }
 
-  /** Flushes the output, since buffered text would be lost when the process exits. */
+  /**
+   * Runs the parsed command, and then flushes its output, which would otherwise be lost when the
+   * process exits.
+   */
   private static int run(ParseResult parsed) {
     HelpRequests.check(parsed);
     try {
@@ -144,7 +147,10 @@ public final class Main implements Runnable {
     throw new ParameterException(spec.commandLine(), "no command given");
   }
 
-  /** Points to the help instead of printing it, which would scroll the error away. */
+  /**
+   * Prints a usage error with a pointer to the help. Printing the full help would scroll the error
+   * away.
+   */
   private static int reportUsage(ParameterException failure, String[] arguments) {
     CommandLine command = failure.getCommandLine();
     PrintWriter err = command.getErr();

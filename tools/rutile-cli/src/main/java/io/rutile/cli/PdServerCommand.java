@@ -168,7 +168,7 @@ final class PdServerCommand implements Callable<Integer> {
       description = "File to log to instead of standard error (sets log.file.filename)")
   private @Nullable String logFile;
 
-  /** Deployment tools put {@code services api} here for a cluster with microservices. */
+  /** Deployment tools pass {@code services api} here for a cluster with microservices. */
   @Parameters(hidden = true)
   private List<String> words = List.of();
 
@@ -189,7 +189,7 @@ final class PdServerCommand implements Callable<Integer> {
           "--rebuild-from cannot be combined with --take-over or --force-new-cluster");
     }
     if (configCheck) {
-      PdFile.load(config, items(), hostName()); // rejects unknown settings
+      PdFile.load(config, items(), hostName()); // This overload rejects unknown settings.
     }
     List<String> warnings = new ArrayList<>();
     PdFile loaded = PdFile.load(config, items(), hostName(), warnings::add);
@@ -203,7 +203,7 @@ final class PdServerCommand implements Callable<Integer> {
     }
     Logging.start(loaded.log());
     for (String warning :
-        warnings) { // with a method reference, the log would name ArrayList as the caller
+        warnings) { // With a method reference, the log would name ArrayList as the caller.
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));

@@ -173,7 +173,7 @@ final class PlaygroundCommand implements Callable<Integer> {
             .set("server.status-addr", host + ":" + nth(statusPort, index))
             .set("storage.api-version", String.valueOf(apiVersion))
             .set("storage.enable-ttl", String.valueOf(enableTtl));
-    if (stores > 1) { // a single store shares the playground's log
+    if (stores > 1) { // A single store shares the playground's log instead.
       store.set("log.file.filename", directory.resolve(name + ".log").toString());
     }
     return store.items();
@@ -251,7 +251,7 @@ final class PlaygroundCommand implements Callable<Integer> {
     }
     out.println("Dashboard: " + pd.clientUrl() + "/dashboard");
     out.println("Try it:");
-    // The script of a source checkout is not on the PATH.
+    // In a source checkout, the launcher script is not on the PATH.
     String rutile = System.getenv().getOrDefault("RUTILE_COMMAND", "rutile");
     out.println("  " + rutile + " kv put hello world" + kvFlags(pd));
     out.println("  " + rutile + " kv get hello" + kvFlags(pd));
@@ -273,13 +273,13 @@ final class PlaygroundCommand implements Callable<Integer> {
                     + ", which leads the most regions"));
   }
 
-  /** The flags that {@code rutile kv} needs for this cluster. */
+  /** Returns the flags that {@code rutile kv} needs for this cluster. */
   private String kvFlags(PdServer pd) {
     String endpoint = ChannelPool.withoutScheme(pd.clientUrl());
     String flags = endpoint.equals("127.0.0.1:2379") ? "" : " --pd " + endpoint;
     if (apiVersion == 2) {
       return flags + " --keyspace DEFAULT";
     }
-    return enableTtl ? flags + " --raw" : flags; // API V1 with TTL has no transactions
+    return enableTtl ? flags + " --raw" : flags; // API V1 with TTL does not support transactions.
   }
 }

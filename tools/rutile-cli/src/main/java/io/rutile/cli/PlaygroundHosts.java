@@ -14,8 +14,9 @@ record PlaygroundHosts(String listen, String advertise, String local) {
   private static final String LOOPBACK = "127.0.0.1";
 
   /**
-   * A playground that listens on a wildcard address, as in a container, advertises loopback by
-   * default. That also works for clients on the machine that publishes the container's ports.
+   * Derives the hosts from the flags. A playground that listens on a wildcard address, as in a
+   * container, advertises loopback by default. That also works for clients on the machine that
+   * publishes the container's ports.
    */
   static PlaygroundHosts of(String listen, @Nullable String advertise) {
     String local = WildcardHost.is(listen) ? LOOPBACK : listen;

@@ -47,7 +47,8 @@ final class RestartingStore implements AutoCloseable {
         node.close();
         stopped = node;
       }
-      // Unlocked, since a start may wait for PD and must not hold up a shutdown.
+      // Restart without holding the lock, since a start may wait for PD and must not delay a
+      // shutdown.
       adopt(StoreRebuild.restart(stopped, fatal));
     } catch (RuntimeException | Error e) {
       fatal.stop("failed to restart the store after a repair", e);

@@ -154,7 +154,10 @@ final class StoreProcess {
   /** Asks the store to stop, and disables restarts. */
   private synchronized void stop() {
     stopping = true;
-    process.toHandle().destroy(); // Process.destroy() would also close its stdin, which kills it
+    process
+        .toHandle()
+        .destroy(); // Not Process.destroy(), which would also close the store's stdin and make it
+    // exit abruptly.
   }
 
   private void awaitExit() {

@@ -140,7 +140,7 @@ final class TikvServerCommand implements Callable<Integer> {
           spec.commandLine(), "--config-info " + configInfo + ": only json is supported");
     }
     if (configCheck) {
-      TikvConfig.load(config, items(), Machine.here()); // rejects unknown settings
+      TikvConfig.load(config, items(), Machine.here()); // This overload rejects unknown settings.
     }
     List<String> warnings = new ArrayList<>();
     TikvConfig loaded = TikvConfig.load(config, items(), Machine.here(), warnings::add);
@@ -159,7 +159,7 @@ final class TikvServerCommand implements Callable<Integer> {
       Logging.separate(SlowLog.LOGGER, loaded.slowLogFile(), loaded.log());
     }
     for (String warning :
-        warnings) { // with a method reference, the log would name ArrayList as the caller
+        warnings) { // With a method reference, the log would name ArrayList as the caller.
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));

@@ -113,7 +113,10 @@ public final class RutileCluster implements AutoCloseable {
     store.close();
   }
 
-  /** A standalone store exits on a fatal error, but the test's process must not. */
+  /**
+   * Returns a fatal error handler that only logs. A standalone store exits on a fatal error, but
+   * the test's process must not.
+   */
   private static Fatal logged() {
     return (reason, cause) ->
         LOG.error("fatal error in a store of the embedded cluster: {}", reason, cause);

@@ -30,7 +30,8 @@ public final class RutileExtension implements ParameterResolver {
   private record Kind(int stores, Map<String, String> settings) {}
 
   /**
-   * JUnit before 5.13 closes only a {@code CloseableResource}; later versions expect both types.
+   * Lets JUnit close the cluster. JUnit before 5.13 closes only a {@code CloseableResource}; later
+   * versions expect both types.
    */
   @SuppressWarnings("deprecation")
   private record Running(RutileCluster cluster)
@@ -43,12 +44,15 @@ public final class RutileExtension implements ParameterResolver {
 
   private final Kind kind;
 
-  /** A cluster with one store. */
+  /** Creates an extension for a cluster with one store. */
   public RutileExtension() {
     this(1, Map.of());
   }
 
-  /** A cluster with these stores and settings; see {@link RutileCluster#start(int, Map)}. */
+  /**
+   * Creates an extension for a cluster with these stores and settings; see {@link
+   * RutileCluster#start(int, Map)}.
+   */
   public RutileExtension(int stores, Map<String, String> settings) {
     this.kind = new Kind(stores, Map.copyOf(settings));
   }
@@ -59,7 +63,8 @@ public final class RutileExtension implements ParameterResolver {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // Its replacement does not exist in JUnit 5.
+  @SuppressWarnings(
+      "deprecation") // The replacement for getOrComputeIfAbsent does not exist in JUnit 5.
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Running running =
         context

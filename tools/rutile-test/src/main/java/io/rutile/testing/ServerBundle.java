@@ -23,7 +23,10 @@ final class ServerBundle {
 
   private static final String RESOURCES = "server/";
 
-  /** The JVM rejects a cache unless the jars have the times that they had in training. */
+  /**
+   * The modification time to set on the jars. The JVM rejects an AOT cache unless the jars have the
+   * same times as when it was built.
+   */
   private static final FileTime JAR_TIME = FileTime.fromMillis(1_000_000_000_000L);
 
   private ServerBundle() {}
@@ -44,7 +47,8 @@ final class ServerBundle {
     command.add(ServerJava.find(directory.resolve("find-jdk")).toString());
     command.addAll(Files.readAllLines(directory.resolve("jvm.options")));
     command.add("-XX:AOTCache=" + directory.resolve("start.aot"));
-    // A killed server cannot delete the native libraries that it has unpacked.
+    // Keep temporary files in the cluster's directory, because a killed server cannot delete the
+    // native libraries that it has unpacked.
     command.add("-Djava.io.tmpdir=" + directory);
     String extra = System.getenv().getOrDefault("RUTILE_JAVA_OPTS", "").strip();
     if (!extra.isEmpty()) {

@@ -18,7 +18,10 @@ final class ServerJava {
     return find(System.getenv(VARIABLE), Path.of(System.getProperty("java.home")), findJdkScript);
   }
 
-  /** Takes the configured Java, else the test's own, else the one that the launcher would find. */
+  /**
+   * Returns the configured Java if there is one, otherwise the test's own Java if it is recent
+   * enough, and otherwise the one that the launcher would find.
+   */
   static Path find(@Nullable String configuredHome, Path ownHome, Path findJdkScript)
       throws IOException {
     if (configuredHome != null && !configuredHome.isEmpty()) {

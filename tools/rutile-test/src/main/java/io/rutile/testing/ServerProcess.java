@@ -25,7 +25,10 @@ final class ServerProcess {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
   private static final int OUTPUT_LINES_MAX = 100;
 
-  /** These are meant for the test's JVM, and often name an agent or a debugger's port. */
+  /**
+   * Environment variables that the server must not inherit. They are meant for the test's JVM, and
+   * often name an agent or a debugger's port.
+   */
   private static final List<String> JVM_VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
@@ -87,7 +90,7 @@ final class ServerProcess {
       process.getOutputStream().write((line + "\n").getBytes(UTF_8));
       process.getOutputStream().flush();
     } catch (IOException e) {
-      // It has exited, and awaitReport says why.
+      // The server has exited; awaitReport reports why.
     }
   }
 

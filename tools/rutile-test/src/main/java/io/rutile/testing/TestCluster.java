@@ -105,7 +105,7 @@ public final class TestCluster implements AutoCloseable {
     return SHARED.computeIfAbsent(new Shape(stores, settings), shape -> start(stores, settings));
   }
 
-  /** Heals the shared cluster of this shape, if it has been started. */
+  /** Heals the shared cluster with these stores and settings, if it has been started. */
   static void healShared(int stores, Map<String, String> settings) {
     TestCluster cluster = SHARED.get(new Shape(stores, settings));
     if (cluster != null) {

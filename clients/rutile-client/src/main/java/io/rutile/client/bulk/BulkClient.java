@@ -74,7 +74,7 @@ public final class BulkClient {
     }
   }
 
-  /** The stores that hold data: neither tombstones nor TiFlash. */
+  /** Returns the stores that hold data: neither tombstones nor TiFlash. */
   public List<Store> dataStores() {
     return PdClient.await(pd.getAllStores(true)).stream()
         .filter(store -> store.getState() != StoreState.Tombstone)
@@ -85,7 +85,10 @@ public final class BulkClient {
         .toList();
   }
 
-  /** Backs up the regions that a store leads, and passes on each response as it arrives. */
+  /**
+   * Backs up the regions that a store leads, and passes each response to {@code responses} as it
+   * arrives.
+   */
   public void backup(Store store, BackupRequest request, Consumer<BackupResponse> responses) {
     boolean unused =
         call(
@@ -96,7 +99,7 @@ public final class BulkClient {
             });
   }
 
-  /** Whether log backup is enabled on a store. */
+  /** Returns whether log backup is enabled on a store. */
   public boolean logsChanges(long storeId) {
     return call(
         storeId,

@@ -12,7 +12,7 @@ public final class DebugException extends RutileException {
     this.notFound = notFound;
   }
 
-  /** Whether the store responded with {@code NOT_FOUND}. */
+  /** Returns whether the store responded with {@code NOT_FOUND}. */
   public boolean isNotFound() {
     return notFound;
   }

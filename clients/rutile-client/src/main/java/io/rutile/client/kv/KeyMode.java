@@ -22,7 +22,7 @@ public record KeyMode(APIVersion version, byte[] prefix, boolean encodedInPd) {
     prefix = prefix.clone();
   }
 
-  /** A copy of the prefix. */
+  /** Returns a copy of the prefix. */
   @Override
   public byte[] prefix() {
     return prefix.clone();

@@ -54,7 +54,10 @@ public final class RawClient {
     Legacy.write((forCas ? atomic : plain).delete(key.clone()));
   }
 
-  /** Writes {@code value} when the current one is {@code expected} (empty: when there is none). */
+  /**
+   * Writes {@code value} if the current value is {@code expected}. An empty {@code expected}
+   * requires that the key does not exist.
+   */
   public SwapResult compareAndSwap(byte[] key, Optional<byte[]> expected, byte[] value) {
     RawOps.Swap swap =
         Legacy.write(

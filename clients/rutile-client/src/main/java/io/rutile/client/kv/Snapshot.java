@@ -25,12 +25,15 @@ public final class Snapshot {
     return Legacy.read(reader.get(key.clone()));
   }
 
-  /** Values of those keys that exist, in no particular order. */
+  /** Returns the key-value pairs of the keys that exist, in no particular order. */
   public List<RawClient.Pair> batchGet(List<byte[]> keys) {
     return Legacy.pairs(reader.getAll(Legacy.copies(keys)));
   }
 
-  /** At most {@code limit} pairs of [start, end) in order; an empty end for no bound. */
+  /**
+   * Returns up to {@code limit} key-value pairs in [start, end), in key order. An empty {@code end}
+   * means unbounded.
+   */
   public List<RawClient.Pair> scan(byte[] start, byte[] end, int limit) {
     return Legacy.scan(reader::scan, start, end, limit);
   }

@@ -31,7 +31,7 @@ public final class Transaction {
     return snapshot.timestamp();
   }
 
-  /** The data as of the start ts, without this transaction's own writes. */
+  /** Returns the data as of the start ts, without this transaction's own writes. */
   public Snapshot snapshot() {
     return snapshot;
   }
@@ -40,13 +40,17 @@ public final class Transaction {
     return Legacy.value(txn.get(key.clone()));
   }
 
-  /** The keys that exist with their values, own writes included, in no particular order. */
+  /**
+   * Returns the key-value pairs of the keys that exist, including this transaction's writes, in no
+   * particular order.
+   */
   public List<RawClient.Pair> batchGet(List<byte[]> keys) {
     return Legacy.pairs(txn.getAll(Legacy.copies(keys)));
   }
 
   /**
-   * At most {@code limit} pairs of [start, end), own writes included. An empty end is unbounded.
+   * Returns up to {@code limit} key-value pairs in [start, end), including this transaction's
+   * writes. An empty {@code end} means unbounded.
    */
   public List<RawClient.Pair> scan(byte[] start, byte[] end, int limit) {
     return Legacy.scan(txn::scan, start, end, limit);
@@ -116,7 +120,7 @@ public final class Transaction {
     }
   }
 
-  /** A copy of the buffered writes; an empty value is a delete. */
+  /** Returns a copy of the buffered writes; an empty value is a delete. */
   public Map<byte[], Optional<byte[]>> writes() {
     Map<byte[], Optional<byte[]>> writes = new TreeMap<>(Bytes.ORDER);
     txn.writes().forEach((key, value) -> writes.put(key.clone(), value.map(byte[]::clone)));

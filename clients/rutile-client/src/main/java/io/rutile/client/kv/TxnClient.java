@@ -35,7 +35,7 @@ public final class TxnClient {
     return new Transaction(Legacy.read(txns.begin(settings)));
   }
 
-  /** A read-only view of the data as of {@code timestamp}. */
+  /** Returns a read-only view of the data as of {@code timestamp}. */
   public Snapshot snapshot(long timestamp) {
     return new Snapshot(txns.snapshot(timestamp, Legacy.TIMEOUT));
   }
@@ -52,10 +52,10 @@ public final class TxnClient {
   }
 
   /**
-   * Commits or rolls back the locks that a transaction has left in the region of one of them, if it
-   * has ended or expired.
+   * If the lock's transaction has ended or expired, commits or rolls back all of its locks in the
+   * lock's region.
    *
-   * @return false when the transaction is still alive; it is not disturbed
+   * @return false if the transaction is still alive, in which case it is left untouched
    */
   public boolean resolveRegionLocks(LockInfo lock) {
     return Legacy.read(txns.resolver().resolveRegion(lock, router.backoff(Legacy.TIMEOUT)));

@@ -11,7 +11,7 @@ package io.rutile.client.kv;
  */
 @Deprecated(since = "0.3.0")
 public record TxnOptions(boolean asyncCommit, boolean onePc, long lockTtlMillis) {
-  /** Two-phase commit, locks for 20 s. */
+  /** Two-phase commit with a lock TTL of 20 seconds. */
   public static final TxnOptions DEFAULT = new TxnOptions(false, false, 20_000);
 
   public static final TxnOptions ASYNC_COMMIT = new TxnOptions(true, false, 20_000);

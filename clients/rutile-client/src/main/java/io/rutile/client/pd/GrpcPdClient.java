@@ -93,7 +93,10 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcPdClient implements PdClient {
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
 
-  /** The member list's refresh interval; shorter than it takes to replace all members. */
+  /**
+   * The refresh interval of the member list. It is shorter than the time needed to replace all
+   * members.
+   */
   private static final long MEMBER_REFRESH_SECONDS = 2;
 
   private final LeaderTracker leaders;

@@ -50,11 +50,14 @@ final class LeaderTracker {
   private static final long DISCOVERY_MILLIS = 3_000;
 
   /**
-   * @param urls client URLs of all members, the configured endpoints before the first discovery
-   * @param leader client URL of the leader, null while unknown
+   * The known members of the PD cluster.
+   *
+   * @param urls the client URLs of all members, or the configured endpoints before the first
+   *     discovery
+   * @param leader the client URL of the leader; null if unknown
    */
   record Members(long clusterId, List<String> urls, @Nullable String leader) {
-    /** The leader in a result of {@link LeaderTracker#leader()}, which always has one. */
+    /** Returns the leader in a result of {@link LeaderTracker#leader()}, which always has one. */
     String knownLeader() {
       return Objects.requireNonNull(leader);
     }
@@ -102,7 +105,10 @@ final class LeaderTracker {
     return known.leader() == null ? discover() : CompletableFuture.completedFuture(known);
   }
 
-  /** A channel that only a member of this cluster answers, once the cluster is known. */
+  /**
+   * Returns a channel to a member. Once the cluster ID is known, only a member of that cluster
+   * accepts its calls.
+   */
   Channel channel(String url) {
     return channels.channel(target(url));
   }
@@ -203,7 +209,7 @@ final class LeaderTracker {
     return mine;
   }
 
-  /** One request to all addresses. State is guarded by the tracker. */
+  /** One round of GetMembers requests to all addresses. State is guarded by the tracker. */
   private final class Discovery {
     private final List<String> urls;
     private final CompletableFuture<Members> result;
@@ -269,8 +275,8 @@ final class LeaderTracker {
     }
 
     /**
-     * The member's list may be stale, so this only adds addresses. {@link #refresh} removes
-     * obsolete ones.
+     * Records a member's response. Its member list may be stale, so addresses are only added;
+     * {@link #refresh} removes obsolete ones.
      */
     private void learn(String url, long clusterId, GetMembersResponse response) {
       memberAnswered = true;
@@ -335,7 +341,7 @@ final class LeaderTracker {
     }
   }
 
-  /** Whether the failure means that the member is unreachable or is not the leader. */
+  /** Returns whether the failure means that the member is unreachable or is not the leader. */
   static boolean leaderMayHaveMoved(Throwable failure) {
     if (!(failure instanceof StatusRuntimeException status)) {
       return false;

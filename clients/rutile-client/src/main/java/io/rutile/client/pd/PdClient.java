@@ -42,15 +42,18 @@ public interface PdClient extends AutoCloseable {
   /** Returns the {@code host:port} of the last known leader. */
   String leaderAddress();
 
-  /** The leader's advertised address and the error, while the leader cannot be reached there. */
+  /**
+   * Returns the leader's advertised address and the connection error if the leader is unreachable;
+   * otherwise empty.
+   */
   default Optional<String> leaderFailure() {
     return Optional.empty();
   }
 
-  /** One timestamp. Concurrent callers share requests. */
+  /** Allocates one timestamp. Concurrent callers share requests. */
   CompletableFuture<Long> tso();
 
-  /** {@code count} consecutive timestamps. */
+  /** Allocates {@code count} consecutive timestamps. */
   CompletableFuture<TsoRange> tsoBatch(int count);
 
   /** Allocates {@code count} consecutive IDs and returns the first. */
@@ -89,10 +92,10 @@ public interface PdClient extends AutoCloseable {
   /** Reports a region's buckets and their statistics. The report may be lost. */
   void reportBuckets(RegionEpoch epoch, Buckets buckets);
 
-  /** The region that holds {@code key}, or empty if PD has none. */
+  /** Returns the region that holds {@code key}, or empty if PD has none. */
   CompletableFuture<Optional<RegionInfo>> getRegion(byte[] key);
 
-  /** The region before the one that holds {@code key}. */
+  /** Returns the region before the one that holds {@code key}. */
   CompletableFuture<Optional<RegionInfo>> getPrevRegion(byte[] key);
 
   CompletableFuture<Optional<RegionInfo>> getRegionById(long regionId);
@@ -107,17 +110,17 @@ public interface PdClient extends AutoCloseable {
 
   CompletableFuture<ScatterRegionResponse> scatterRegions(List<Long> regionIds, String group);
 
-  /** The current or most recent operator of a region. */
+  /** Returns the current or most recent operator of a region. */
   CompletableFuture<GetOperatorResponse> getOperator(long regionId);
 
   CompletableFuture<Long> getGcSafePoint();
 
-  /** The safe points of the keyspaces with keyspace-level GC, by keyspace ID. */
+  /** Returns the safe points of the keyspaces with keyspace-level GC, by keyspace ID. */
   CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints();
 
   /**
-   * The GC state of the cluster and of every keyspace, with all barriers and service safe points.
-   * Fails with {@link PdException.Kind#UNIMPLEMENTED} if PD is too old to list them.
+   * Returns the GC state of the cluster and of every keyspace, with all barriers and service safe
+   * points. Fails with {@link PdException.Kind#UNIMPLEMENTED} if PD is too old to list them.
    */
   default CompletableFuture<GetAllKeyspacesGCStatesResponse> gcStates() {
     return CompletableFuture.failedFuture(
@@ -125,7 +128,7 @@ public interface PdClient extends AutoCloseable {
   }
 
   /**
-   * The safe point that applies to one keyspace. The default looks it up in {@link
+   * Returns the safe point that applies to one keyspace. The default looks it up in {@link
    * #keyspaceGcSafePoints}, which needs admin rights; {@link GrpcPdClient} needs none.
    */
   default CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId) {
@@ -166,7 +169,10 @@ public interface PdClient extends AutoCloseable {
 
   CompletableFuture<Void> reportMinResolvedTs(long storeId, long minResolvedTs);
 
-  /** Fails with {@link PdException.Kind#ENTRY_NOT_FOUND} if the keyspace does not exist. */
+  /**
+   * Loads a keyspace by name. Fails with {@link PdException.Kind#ENTRY_NOT_FOUND} if it does not
+   * exist.
+   */
   CompletableFuture<KeyspaceMeta> loadKeyspace(String name);
 
   CompletableFuture<List<GlobalConfigItem>> loadGlobalConfig(String path, List<String> names);

@@ -12,7 +12,10 @@ public final class RetentionKey {
 
   private RetentionKey() {}
 
-  /** Zero if the setting is off, or PD is too old to have metadata requests. */
+  /**
+   * Reads the GC retention. Returns zero if the setting is off, or PD is too old to support meta
+   * storage requests.
+   */
   public static CompletableFuture<Duration> read(PdClient pd) {
     return pd.metaGet(PATH.getBytes(UTF_8), Bytes.EMPTY)
         .thenApply(found ->

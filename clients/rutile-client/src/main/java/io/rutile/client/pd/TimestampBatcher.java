@@ -162,7 +162,7 @@ final class TimestampBatcher {
         leaders.channel(leader).newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT), opened);
     synchronized (this) {
       if (opened.ended) {
-        return; // its failure has already been handled
+        return; // The stream's failure has already been handled.
       }
       connecting = false;
       if (closed) {
@@ -219,7 +219,7 @@ final class TimestampBatcher {
         failures = 0;
         abandoned = takeAll();
       } else if (!waiting.isEmpty()) {
-        connecting = true; // until the timer fires
+        connecting = true; // Prevents other connection attempts until the timer fires.
         int pause = Math.min(failures, RETRY_MILLIS.length) - 1;
         timer.schedule(this::reconnect, RETRY_MILLIS[pause], TimeUnit.MILLISECONDS);
       }
@@ -227,7 +227,10 @@ final class TimestampBatcher {
     fail(abandoned, permanent ? error : outage(error));
   }
 
-  /** The last attempt may have failed in discovery or on the stream; both get the same prefix. */
+  /**
+   * Adds the {@link LeaderTracker#NO_LEADER} prefix if it is missing, so that discovery and stream
+   * failures are reported alike.
+   */
   private static PdException outage(PdException last) {
     String message = String.valueOf(last.getMessage());
     return message.startsWith(LeaderTracker.NO_LEADER)

@@ -42,8 +42,8 @@ final class UnaryCalls {
   /**
    * Sends a request.
    *
-   * @param request builds it from the cluster ID
-   * @param header extracts the response's header; an error in it fails the result
+   * @param request builds the request from the cluster ID
+   * @param header extracts the response's header; an error in the header fails the result
    */
   <Q, A> CompletableFuture<A> call(
       MethodDescriptor<Q, A> method,

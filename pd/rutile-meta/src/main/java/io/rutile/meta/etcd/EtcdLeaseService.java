@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * listing is forwarded to it.
  */
 public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
-  /** Longer than an election, so that a lease survives a leader change. */
+  /** The minimum TTL. It is longer than an election, so that a lease survives a leader change. */
   private static final long TTL_SECONDS_MIN = 5;
 
   private static final long TTL_SECONDS_MAX = 9_000_000_000L;
@@ -60,7 +60,7 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
         });
   }
 
-  /** Positive, as clients expect. */
+  /** Allocates a lease ID. It is positive, as clients expect. */
   private long freshId() {
     return Math.max(1, nextId.getAndIncrement() & Long.MAX_VALUE);
   }

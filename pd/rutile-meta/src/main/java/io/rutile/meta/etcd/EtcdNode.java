@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the etcd services share: this member's identity, response headers, and the mapping of store
- * errors to etcd's statuses. Thread-safe.
+ * State and helpers that the etcd services share: this member's identity, response headers, and the
+ * mapping of store errors to etcd's statuses. Thread-safe.
  */
 public final class EtcdNode {
   private final RaftMetaStore store;
@@ -46,7 +46,7 @@ public final class EtcdNode {
     return memberId;
   }
 
-  /** A header with the locally applied revision. */
+  /** Returns a header with the locally applied revision. */
   ResponseHeader header() {
     return header(store.revision());
   }
@@ -65,7 +65,7 @@ public final class EtcdNode {
         .build();
   }
 
-  /** The leader, or null if it is this member or unknown. */
+  /** Returns the leader, or null if it is this member or unknown. */
   @Nullable MemberRecord otherLeader() {
     long leader = store.leadership().leaderId();
     if (leader == memberId) {

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Forwards leader-only calls from any member to the leader. A call is forwarded at most once: if
- * leadership has moved meanwhile, its recipient refuses it.
+ * leadership has moved meanwhile, the recipient rejects it.
  */
 public final class LeaderForwarder implements ServerInterceptor {
   private static final Metadata.Key<String> FORWARDED =

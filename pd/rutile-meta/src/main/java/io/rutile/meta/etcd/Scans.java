@@ -5,9 +5,9 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
- * Limits the requests whose working memory grows with the stored keys, rules or regions. No quota
- * covers that memory until the response is sent, so without a limit it would grow with the number
- * of cores. The permits belong to the process, as the heap does.
+ * Limits the number of concurrent requests whose working memory grows with the stored keys, rules
+ * or regions. No quota covers that memory until the response is sent, so without a limit it would
+ * grow with the number of cores. The permits are process-wide, like the heap.
  *
  * <p>Thread-safe, but call it only from threads that may block. A scan must not start another scan,
  * and must not wait for its client.
@@ -29,8 +29,9 @@ public final class Scans {
   }
 
   /**
-   * For a gRPC call, {@code scan} includes sending the response, which charges it to a quota. It is
-   * skipped if the call has been cancelled by the time it gets a permit.
+   * Runs {@code scan} with a permit. For a gRPC call, {@code scan} includes sending the response,
+   * which charges the response to a quota. The scan is skipped if the call has been cancelled by
+   * the time it gets a permit.
    */
   public static void run(Runnable scan) {
     PERMITS.acquireUninterruptibly();
@@ -43,7 +44,10 @@ public final class Scans {
     }
   }
 
-  /** Within {@link #run}, gives up the permit during {@code wait}, which must hold no results. */
+  /**
+   * Runs {@code wait}, releasing the permit meanwhile if called within {@link #run}. The caller
+   * must hold no scan results during the wait.
+   */
   public static void pause(Runnable wait) {
     if (!IN_RUN.isBound()) {
       wait.run();
@@ -57,7 +61,7 @@ public final class Scans {
     }
   }
 
-  /** The number of scans that wait for a permit. */
+  /** Returns the number of scans that wait for a permit. */
   public static int waiting() {
     return PERMITS.getQueueLength();
   }

@@ -14,14 +14,15 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The heap of all watches. A connection may hold as much as it leaves free: one connection gets at
- * most half of the quota, and each further one half of the rest. Thread-safe.
+ * Limits the heap usage of all watches. A connection may hold at most as much as it leaves free, so
+ * the first connection gets at most half of the quota, and each further one half of the rest.
+ * Thread-safe.
  *
- * <p>An etcd stream charges each of its watches. In PD's own protocols a call is one watch, which
- * this interceptor charges.
+ * <p>An etcd stream charges each of its watches itself. In PD's own protocols each call is one
+ * watch, which this interceptor charges.
  */
 public final class WatchQuota implements ServerInterceptor {
-  /** The objects of a call and its watch, beyond its keys. */
+  /** The heap overhead of a call and its watch, excluding the keys. */
   private static final long CALL_BYTES = 4096;
 
   private static final Status TOO_MANY =
@@ -66,7 +67,10 @@ public final class WatchQuota implements ServerInterceptor {
     return isWatch ? new ChargedCall<>(call, listener) : listener;
   }
 
-  /** Owned by: the call's listener callbacks, which gRPC runs one at a time. */
+  /**
+   * Charges a call's request to the quota until the call ends. Accessed only by the call's listener
+   * callbacks, which gRPC runs one at a time.
+   */
   private final class ChargedCall<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private final Object connection;

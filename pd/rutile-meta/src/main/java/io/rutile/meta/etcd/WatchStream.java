@@ -40,10 +40,13 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   /** The watch id that means all watches of the stream. */
   private static final long ALL = -1;
 
-  /** Further progress requests share the responses of those that are waiting for delivery. */
+  /**
+   * The maximum number of pending progress requests. Further requests share the responses to the
+   * pending ones.
+   */
   private static final int PENDING_PROGRESS_MAX = 64;
 
-  /** The objects of a watch, beyond its keys. */
+  /** The heap overhead of a watch, excluding its keys. */
   private static final long WATCH_BYTES = 512;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -121,7 +124,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Refuses a watch as etcd does: one response, both created and canceled, with watch ID -1. */
+  /** Rejects a watch as etcd does: one response, both created and canceled, with watch ID -1. */
   private void refuse(String reason) {
     send(
         response(ALL, node.store().revision())

@@ -89,7 +89,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
   @Override
   public void send(List<Message> messages) {
     if (store == null) {
-      return; // the frames would lack the cluster ID
+      return; // The frames would lack the cluster ID.
     }
     for (Message message : messages) {
       PeerLink link = links.to(message.getTo());

@@ -43,7 +43,7 @@ public final class JoinClient {
    * @param clientUrls the existing members' client or peer URLs
    * @param name this member's name
    * @param peerUrls this member's peer URLs
-   * @throws MetaStoreException if the cluster refuses or does not respond
+   * @throws MetaStoreException if the cluster rejects the member or does not respond
    */
   public static MemberIdentity join(
       Clock clock,
@@ -70,7 +70,9 @@ public final class JoinClient {
     }
   }
 
-  /** The client URL of the member that answers at {@code url}, which may be its peer URL. */
+  /**
+   * Returns the client URL of the member that answers at {@code url}, which may be its peer URL.
+   */
   static String clientUrl(ChannelPool channels, String url) {
     MemberListResponse list = members(channels, url, false);
     return list.getMembersList().stream()
@@ -127,7 +129,7 @@ public final class JoinClient {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 
-  /** The identity of {@code self}, with all members as its contacts. */
+  /** Returns the identity of {@code self}, with all members as its contacts. */
   public static MemberIdentity identity(long groupId, Member self, List<Member> members) {
     List<MemberRecord> contacts = new ArrayList<>();
     for (Member member : members) {

@@ -26,7 +26,10 @@ public final class MemberCalls implements AutoCloseable {
     this.channels = new ChannelPool(options);
   }
 
-  /** The member list as that member knows it, which may be stale. Empty if it does not respond. */
+  /**
+   * Returns the member list as known to the member at {@code url}, which may be stale. Returns
+   * empty if that member does not respond.
+   */
   public Optional<MemberListResponse> probe(String url) {
     try {
       return Optional.of(
@@ -41,7 +44,7 @@ public final class MemberCalls implements AutoCloseable {
   }
 
   /**
-   * A linearizable read of the member list.
+   * Returns the member list, from a linearizable read.
    *
    * @throws IOException if the member does not respond, or has no quorum
    */
@@ -54,9 +57,9 @@ public final class MemberCalls implements AutoCloseable {
   }
 
   /**
-   * Returns once the removal is committed.
+   * Removes a member, and returns once the removal is committed.
    *
-   * @throws IOException if it is refused, or its outcome is unknown
+   * @throws IOException if the removal is rejected, or its outcome is unknown
    */
   public void remove(String url, long memberId) throws IOException {
     try {

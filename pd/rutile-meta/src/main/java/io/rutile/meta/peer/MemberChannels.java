@@ -4,9 +4,15 @@ import io.grpc.Channel;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
 
-/** Channels whose calls only one member of this cluster accepts. Thread-safe. */
+/**
+ * Creates channels to members. Only the addressed member of this cluster accepts a channel's calls.
+ * Thread-safe.
+ */
 public record MemberChannels(ChannelPool pool, MemberIdentity self) {
-  /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
+  /**
+   * The flow control window of a forwarded stream. It is small, because a stream whose client stops
+   * reading buffers a whole window.
+   */
   public static final int FORWARDING_WINDOW_BYTES = 64 << 10;
 
   public Channel to(long memberId, String url) {

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's IDs, which every Raft frame carries. Clusters founded with the same settings share
- * their group and member IDs, so the cluster ID must match too, once both sides know it.
+ * This member's IDs, which every Raft frame carries. Clusters bootstrapped with the same settings
+ * share their group and member IDs, so the cluster ID must match too, once both sides know it.
  * Thread-safe.
  */
 public final class MemberIdentity {
@@ -30,7 +30,7 @@ public final class MemberIdentity {
     storedClusterId = source;
   }
 
-  /** Sets the source of the view of the group that frames carry. */
+  /** Sets the store whose view of the group is included in outgoing frames. */
   public void describe(RaftMetaStore opened) {
     store = opened;
   }
@@ -53,7 +53,7 @@ public final class MemberIdentity {
     return clusterId;
   }
 
-  /** An empty frame for that member. */
+  /** Creates a frame without messages for member {@code to}. */
   public PeerFrame.Builder newFrame(long to) {
     PeerFrame.Builder frame = PeerFrame.newBuilder().setGroupId(groupId).setClusterId(clusterId());
     RaftMetaStore opened = store;
@@ -76,7 +76,10 @@ public final class MemberIdentity {
     return view;
   }
 
-  /** Why a frame is not for this member, in the wording that callers match on; null if it is. */
+  /**
+   * Returns why a frame is not addressed to this member, or null if it is. Callers match on the
+   * wording.
+   */
   @Nullable String mismatch(long group, long cluster, long to) {
     long own = clusterId();
     if (cluster != 0 && own != 0 && cluster != own) {

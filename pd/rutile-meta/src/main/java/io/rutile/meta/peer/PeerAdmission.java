@@ -12,19 +12,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which frames reach Raft, and makes sure that their senders can be answered.
+ * Decides which frames reach Raft, and records their senders' addresses so that they can be
+ * answered.
  *
- * <p>A founder's ID follows from its flags, so one that starts on an empty volume looks like one
- * that starts for the first time, and would vote as if it had never acknowledged anything. Only the
- * others can tell the difference. A founder publishes its URLs once its log has entries, and each
- * frame says whether its receiver has done so. A founder with an empty log stops at the first such
- * frame, before Raft sees it. A lone founder draws new IDs instead, so only its name and peer URL
- * show that another group's frame is meant for it.
+ * <p>An initial member's ID is derived from its flags. So a member that restarts on an empty volume
+ * looks like one that starts for the first time, and would vote as if it had never acknowledged
+ * anything. Only the other members can tell the difference: an initial member publishes its URLs
+ * once its log has entries, and each frame says whether its receiver has done so. An initial member
+ * with an empty log stops at the first such frame, before Raft sees it. A sole initial member
+ * generates new IDs instead, so only its name and peer URL show that another group's frame is meant
+ * for it.
  *
  * <p>Thread-safe; never blocks.
  */
 public final class PeerAdmission {
-  /** The answer to a member that was removed but does not know it. */
+  /** The status returned to a member that was removed but does not know it. */
   static final Status REMOVED =
       Status.PERMISSION_DENIED.withDescription(
           "etcdserver: the member has been permanently removed from the cluster");
@@ -37,8 +39,8 @@ public final class PeerAdmission {
   private final Consumer<String> listedElsewhere;
 
   /**
-   * @param listedElsewhere gets the peer URL of a sender from another group, in which a member with
-   *     this one's name and peer URL has run; must not block
+   * @param listedElsewhere called with a sender's peer URL if the sender belongs to another group,
+   *     in which a member with this member's name and peer URL has run; must not block
    */
   public PeerAdmission(
       RaftMetaStore store,
@@ -51,16 +53,21 @@ public final class PeerAdmission {
     this.listedElsewhere = listedElsewhere;
   }
 
-  /** Access control refuses with the same code, and that must not stop a member. */
+  /**
+   * Returns whether a status is {@link #REMOVED}. The description is compared too, because an
+   * access control denial has the same code and must not stop a member.
+   */
   public static boolean meansRemoved(Status status) {
     return status.getCode() == REMOVED.getCode()
         && Objects.equals(status.getDescription(), REMOVED.getDescription());
   }
 
   /**
-   * Returns OK if the frame's messages may be stepped, and otherwise the answer to its sender.
+   * Returns OK if the frame's messages may be stepped, and otherwise the status to return to its
+   * sender.
    *
-   * @param snapshot whether the call carries one snapshot, instead of any other messages
+   * @param snapshot whether the call is a snapshot transfer, which must carry exactly one snapshot
+   *     message
    */
   public Status admit(PeerFrame frame, boolean snapshot) {
     if (frame.getGroupId() != self.groupId() && listsThisMember(frame.getSender())) {
@@ -114,8 +121,9 @@ public final class PeerAdmission {
   }
 
   /**
-   * An unknown sender joined after all that this member has applied, so it knows of every removal
-   * that this member knows of, unless force-new-cluster made the removal.
+   * Returns whether the sender belongs to a group that this member left with force-new-cluster. An
+   * unknown sender joined after everything that this member has applied, so it can list a member
+   * that was removed here only if force-new-cluster made the removal.
    */
   private boolean isFromAbandonedGroup(PeerView sender) {
     return store.members().stream().noneMatch(member -> member.getId() == sender.getMemberId())

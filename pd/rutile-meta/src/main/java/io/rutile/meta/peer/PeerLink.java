@@ -34,7 +34,7 @@ final class PeerLink implements PeerLinks.Link {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-  /** Messages beyond this are dropped. */
+  /** The maximum number of queued messages. Further messages are dropped. */
   private static final int QUEUE_MAX = 4_096;
 
   private static final int FRAME_BYTES_MAX = 8 << 20;
@@ -136,8 +136,8 @@ final class PeerLink implements PeerLinks.Link {
   }
 
   /**
-   * Refuses new messages, and closes the stream once the queue is sent: the last message tells a
-   * member that it was removed.
+   * Rejects new messages, and closes the stream once the queue has been sent. The queue is not
+   * dropped, because its last message tells a member that it was removed.
    */
   @Override
   public synchronized void finish() {
@@ -157,7 +157,7 @@ final class PeerLink implements PeerLinks.Link {
   }
 
   private final class Frames implements ClientResponseObserver<PeerFrame, PeerAck> {
-    @SuppressWarnings("NullAway.Init") // set by beforeStart, which precedes every use
+    @SuppressWarnings("NullAway.Init") // Set by beforeStart, which precedes every use.
     ClientCallStreamObserver<PeerFrame> requests;
 
     @Override

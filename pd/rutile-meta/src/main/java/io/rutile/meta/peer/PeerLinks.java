@@ -11,13 +11,13 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which members this one has a link to, and at which address.
+ * Tracks which members this member has a link to, and at which address.
  *
- * <p>The member list is not enough. A member that was down while another joined or moved learns of
- * that from the log, which it gets only by answering the leader, and the leader may be that other
- * member. So a sender that is unknown, or has applied more, is answered at the URL in its frames.
- * Such a link lasts until the member list changes, and the next frame restores it if it is still
- * needed.
+ * <p>The member list alone is not enough. A member that was down while another joined or moved
+ * learns of the change from the log. It gets the log only by responding to the leader, and the
+ * leader may be that other member. So a sender that is unknown, or has applied more of the log, is
+ * answered at the URL in its frames. Such a link lasts until the member list changes, and the next
+ * frame restores it if it is still needed.
  *
  * <p>Thread-safe. Changes are guarded by {@code this}; lookups take no lock.
  */
@@ -33,7 +33,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
     void close();
   }
 
-  /** Twice the size of the largest group. */
+  /** Twice the maximum number of members. */
   static final int LINKS_MAX = 128;
 
   private final long selfId;

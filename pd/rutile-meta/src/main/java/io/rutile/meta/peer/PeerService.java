@@ -83,7 +83,7 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
     out.onCompleted();
   }
 
-  /** One snapshot. gRPC delivers the next chunk only after the last one is written. */
+  /** Receives one snapshot. gRPC delivers the next chunk only after the previous one is written. */
   private final class Chunks implements StreamObserver<SnapshotFileChunk> {
     private final StreamObserver<PeerAck> out;
     private @Nullable IncomingSnapshot snapshot;

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Streams snapshot files to other members, each on a virtual thread. Raft sends a member no other
- * snapshot until it hears the outcome, so delaying the report of a failure is the backoff.
- * Thread-safe.
+ * snapshot until the outcome is reported, so backoff is implemented by delaying the report of a
+ * failure. Thread-safe.
  */
 final class SnapshotSender implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -42,7 +42,10 @@ final class SnapshotSender implements AutoCloseable {
   private static final long MIN_BACKOFF_MILLIS = 500;
   private static final long MAX_BACKOFF_MILLIS = 10_000;
 
-  /** What a member without InstallFile accepts in one message, if its heap is like this one's. */
+  /**
+   * The largest snapshot that a member without InstallFile accepts in one message, assuming that
+   * its heap is the same size as this member's.
+   */
   private static final int INLINE_BYTES_MAX =
       Math.clamp(Runtime.getRuntime().maxMemory() / 24, 11 << 20, 1 << 30);
 
@@ -56,7 +59,9 @@ final class SnapshotSender implements AutoCloseable {
   }
 
   /**
-   * @param link null if the member has no known address
+   * Starts sending a snapshot.
+   *
+   * @param link the link to the recipient; null if it has no known address
    */
   void start(RaftMetaStore store, @Nullable PeerLink link, Message message, InputStream file) {
     long to = message.getTo();
@@ -131,7 +136,10 @@ final class SnapshotSender implements AutoCloseable {
         channel.newCall(PdPeerGrpc.getInstallFileMethod(), CallOptions.DEFAULT), STALL_TIMEOUT);
   }
 
-  /** Sends an empty stream, which has no effect. */
+  /**
+   * Returns whether the member supports InstallFile, by sending it an empty stream, which has no
+   * effect.
+   */
   private static boolean acceptsFiles(Channel channel)
       throws InterruptedException, ExecutionException, TimeoutException {
     try (UploadStream<SnapshotFileChunk> probe = open(channel)) {

@@ -27,8 +27,8 @@ import org.HdrHistogram.Histogram;
 /**
  * Subscribes to the change feeds of all regions of a single-store cluster, as TiCDC does, for the
  * given time. Each second it prints a {@code RESULT FollowFeeds} line with the number of changes,
- * their latency since commit, and the resolved ts lag. It must run on the cluster's machine, whose
- * clock it compares.
+ * their latency since commit, and the resolved ts lag. It must run on the cluster's machine,
+ * because it compares timestamps with the local clock.
  *
  * <p>{@code java -cp 'rutile-cli/target/rutile/lib/*' io.rutile.bench.backup.FollowFeeds
  * PD_ENDPOINT SECONDS}

@@ -16,7 +16,7 @@ public final class PackedRows {
 
   private PackedRows() {}
 
-  /** A row whose columns have consecutive IDs, none of them NULL. */
+  /** Returns a row whose columns have consecutive IDs, none of them NULL. */
   public static byte[] row(int firstId, byte[]... values) {
     int valueBytes = Arrays.stream(values).mapToInt(value -> value.length).sum();
     ByteBuffer row =
@@ -48,7 +48,7 @@ public final class PackedRows {
     return out.toByteArray();
   }
 
-  /** A date in TiDB's packed form. */
+  /** Returns a date in TiDB's packed form. */
   static long day(int year, int month, int day) {
     return (year * 13L + month << 5 | day) << DATE_SHIFT;
   }

@@ -127,8 +127,8 @@ enum SampleTable {
   }
 
   /**
-   * Writes both tables. Of lineitem, every fourth row has a newer version in L0, and every
-   * twentieth another in the memtable.
+   * Writes both tables. In lineitem, every fourth row has a newer version in L0, and every
+   * twentieth row has another one in the memtable.
    */
   static void fill(KvEngine engine, int rows) {
     PLAIN.write(engine, rows, 1, FIRST_TS);

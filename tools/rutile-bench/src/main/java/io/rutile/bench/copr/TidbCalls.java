@@ -79,7 +79,9 @@ public final class TidbCalls implements Callable<Integer> {
                   .setContext(leader.context)
                   .addSplitKeys(beforeRows)
                   .build());
-          query(leader, PdClient.await(pd.tso())); // fails, because the split changed the epoch
+          query(
+              leader,
+              PdClient.await(pd.tso())); // This query fails, because the split changed the epoch.
         }
       }
     }

@@ -22,7 +22,7 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.RequestHeader;
 
-/** The calls of {@link TidbCalls} that go to PD, and that no other training load makes. */
+/** The PD calls of {@link TidbCalls}, which no other training workload makes. */
 final class TidbPdCalls {
   private static final ByteString KEY = ByteString.copyFromUtf8("/rutile/rehearsal");
   private static final int LEASE_SECONDS = 60;

@@ -21,7 +21,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   interface Receiver {
     void onResponse(int lane, int slot, Response response);
 
-    /** No more responses will come. Called again for each frame that is sent afterwards. */
+    /** Called when the stream has failed, and again for each frame that is sent afterwards. */
     void broken(BatchStream stream, Throwable cause);
   }
 
@@ -34,10 +34,10 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   private final ClientCallStreamObserver<BatchCommandsRequest> requests;
   private volatile @Nullable Throwable failure;
 
-  /** Written by the event loop only. */
+  /** The number of responses received. Written only by the event loop. */
   private volatile long received;
 
-  // Guarded by requests.
+  // The number of requests sent. Guarded by {@code requests}.
   private long sent;
   private long receivedAtLastCheck;
   private int silentSeconds;

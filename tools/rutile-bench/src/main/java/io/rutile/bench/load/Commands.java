@@ -22,7 +22,7 @@ final class Commands {
   /** The outcome of a request. */
   enum Verdict {
     DONE,
-    /** A region error: correct the route and send again. */
+    /** A region error: update the route and resend. */
     REROUTE,
     /** A lock or a write conflict. A new transaction may succeed. */
     CONFLICT,
@@ -63,7 +63,7 @@ final class Commands {
     return request.build();
   }
 
-  /** A transaction's read at {@code ts}. */
+  /** Returns a transaction's read at {@code ts}. */
   Request read(Operation operation, byte[] key, Context context, long ts) {
     ByteString wrapped = UnsafeByteOperations.unsafeWrap(key);
     return switch (operation) {

@@ -125,7 +125,7 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
     };
   }
 
-  /** The response to a successful prewrite, in the requested commit mode. */
+  /** Builds the response to a successful prewrite, in the requested commit mode. */
   private static Response prewritten(PrewriteRequest request) {
     PrewriteResponse.Builder response = PrewriteResponse.newBuilder();
     if (request.getTryOnePc()) {

@@ -89,7 +89,7 @@ final class KeyChooser {
     };
   }
 
-  /** The 18-byte key with this index. Keys sort by index. */
+  /** Returns the 18-byte key with this index. Keys sort by index. */
   static byte[] key(long index) {
     byte[] key = new byte[PREFIX.length + DIGITS];
     System.arraycopy(PREFIX, 0, key, 0, PREFIX.length);

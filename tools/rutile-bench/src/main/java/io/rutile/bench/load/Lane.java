@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  * know that it is committed: after the commit, or after the prewrite with 1PC or async commit. Any
  * remaining commits run in the background.
  *
- * <p>A request that is lost with its stream counts as one error and is sent again until it gets a
- * response. All requests are idempotent, and giving one up could leave a lock behind.
+ * <p>A request that is lost with its stream counts as one error and is resent until it gets a
+ * response. All requests are idempotent, and abandoning one could leave a lock behind.
  *
- * <p>Owned by: the event loop that delivers its responses. If there are several, the count of
- * outstanding responses hands over ownership.
+ * <p>Owned by: the event loop that delivers its responses. If there are several, the one that
+ * handles the last outstanding response continues with the next frame.
  */
 final class Lane {
   /** The state of one request in the frame. */
@@ -43,7 +43,10 @@ final class Lane {
     private boolean countedAsError;
     private @Nullable Destination destination;
 
-    /** The stream that owes the response. Whichever thread clears this handles the outcome. */
+    /**
+     * The stream on which the response is expected. Whichever thread clears this handles the
+     * outcome.
+     */
     private final AtomicReference<@Nullable BatchStream> awaited = new AtomicReference<>();
   }
 
@@ -241,7 +244,7 @@ final class Lane {
     byte[][] all = slot.keys;
     slot.keys = destination.keysWithin(all);
     if (committing) {
-      if (slot.keys.length < all.length) { // the region has split since the prewrite
+      if (slot.keys.length < all.length) { // The region has split since the prewrite.
         run.lateCommits()
             .send(
                 number,

@@ -14,7 +14,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Thread-safe.
  */
 final class LateCommits {
-  /** In request IDs, numbers from here up denote these commits rather than slots. */
+  /**
+   * The first slot number in request IDs that denotes a background commit rather than a lane's
+   * slot.
+   */
   static final int FIRST_NUMBER = 1 << 15;
 
   private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}

@@ -79,12 +79,12 @@ public record LoadConfig(
     requireIn("rounds", rounds, 1, 1000);
   }
 
-  /** The number of keys that one PUT writes. */
+  /** Returns the number of keys that one PUT writes. */
   int keysPerPut() {
     return mode == Mode.TXN ? txnKeys : 1;
   }
 
-  /** The interval between a lane's frames at a fixed rate; otherwise 0. */
+  /** Returns the interval between a lane's frames at a fixed rate; otherwise 0. */
   long frameNanos() {
     return rate == 0 ? 0 : Math.max(1, 1_000_000_000L * concurrency() / rate);
   }

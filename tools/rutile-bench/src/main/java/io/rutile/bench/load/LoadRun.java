@@ -25,7 +25,10 @@ final class LoadRun implements BatchStream.Receiver {
   /** A waiting lane checks this often whether the run is over. */
   private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** How long the lanes get to finish their frames. What is still in flight then is abandoned. */
+  /**
+   * How long the lanes get to finish their frames. Requests still in flight after that are
+   * abandoned.
+   */
   private static final long DRAIN_SECONDS_MAX = 15;
 
   private final LoadConfig config;
@@ -39,7 +42,7 @@ final class LoadRun implements BatchStream.Receiver {
   private final LateCommits lateCommits = new LateCommits(this);
   private final CountDownLatch running;
 
-  /** Drops the retries that arrive after the run has ended. */
+  /** Schedules retries, and drops those that arrive after the run has ended. */
   private final ScheduledExecutorService timer =
       new ScheduledThreadPoolExecutor(
           1,
@@ -152,7 +155,7 @@ final class LoadRun implements BatchStream.Receiver {
     timer.schedule(again, Math.min(nanos, WAIT_NANOS_MAX), TimeUnit.NANOSECONDS);
   }
 
-  /** Calls back once the key's region has been looked up, or that has failed. */
+  /** Runs {@code again} once the lookup of the key's region has succeeded or failed. */
   void afterLocating(byte[] key, Runnable again) {
     routes
         .locate(key)

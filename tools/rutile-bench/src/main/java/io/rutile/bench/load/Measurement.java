@@ -27,7 +27,10 @@ final class Measurement {
   private final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_NANOS_MAX, DIGITS);
   private final Map<Operation, ConcurrentHistogram> latenciesByType = new ConcurrentSkipListMap<>();
 
-  /** Slow operations, by the Unix time at which the interval of their completion starts. */
+  /**
+   * The number of slow operations that completed in each interval, keyed by the interval's start as
+   * a Unix time.
+   */
   private final Map<Long, LongAdder> slowIntervals = new ConcurrentSkipListMap<>();
 
   private final LongAdder operations = new LongAdder();
@@ -63,7 +66,7 @@ final class Measurement {
     return name;
   }
 
-  /** Whether this measures a cluster rather than a baseline. */
+  /** Returns whether this measures a cluster rather than a baseline. */
   boolean isCluster() {
     return serverSeconds != null;
   }
@@ -97,7 +100,7 @@ final class Measurement {
     }
   }
 
-  /** Also records the latency under the operation's type. */
+  /** Records a successful operation, both in the totals and under its type. */
   void done(Operation type, long latencyNanos) {
     done(latencyNanos);
     if (running) {
@@ -113,7 +116,7 @@ final class Measurement {
     }
   }
 
-  /** A request got no response, or cannot succeed. */
+  /** Records a request that got no response or cannot succeed. */
   void failed(Throwable cause) {
     lastError = cause.getMessage();
     failed();
@@ -152,7 +155,7 @@ final class Measurement {
     return operations() / seconds();
   }
 
-  /** The servers' CPU time per operation, or NaN if they do not report it. */
+  /** Returns the servers' CPU time per operation, or NaN if they do not report it. */
   double serverMicros() {
     return usedSeconds * 1e6 / operations();
   }
@@ -161,7 +164,7 @@ final class Measurement {
     return latencies.getValueAtPercentile(percentile) / 1e6;
   }
 
-  /** For JSON: rates per second, latencies in milliseconds. */
+  /** Returns the results for JSON output, with rates per second and latencies in milliseconds. */
   Map<String, Object> toMap() {
     Map<String, Object> map = new LinkedHashMap<>();
     map.put("operations", operations());
@@ -178,7 +181,10 @@ final class Measurement {
     return map;
   }
 
-  /** A row under {@link #tableHead()}, and for a mixed load, one more per type of operation. */
+  /**
+   * Formats a table row to go under {@link #tableHead()}. A mixed workload gets an additional row
+   * per operation type.
+   */
   String toRow() {
     StringJoiner rows = new StringJoiner(System.lineSeparator());
     rows.add(
@@ -195,7 +201,7 @@ final class Measurement {
     return rows.toString();
   }
 
-  /** Empty unless the load was mixed. */
+  /** Returns the latencies by operation type; empty unless the workload was mixed. */
   private Map<String, Histogram> byType() {
     Map<String, Histogram> named = new LinkedHashMap<>();
     latenciesByType.forEach(

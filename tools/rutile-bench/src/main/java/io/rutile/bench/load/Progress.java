@@ -10,7 +10,7 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
-/** Waits out the phases of a run, showing progress on standard error. */
+/** Times the phases of a run, and shows their progress on standard error. */
 final class Progress {
   private static final long STEP_MILLIS = 200;
 
@@ -30,7 +30,10 @@ final class Progress {
     phases.accept(phase);
   }
 
-  /** Waits out the warm-up and the measurement, if any. Returns early if the run is aborted. */
+  /**
+   * Sleeps through the warm-up and then the measurement, if any. Returns early if the run is
+   * aborted.
+   */
   void watch(Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted)
       throws InterruptedException {
     long total = TimeUnit.SECONDS.toMillis(warmupSeconds + seconds);
@@ -48,7 +51,10 @@ final class Progress {
     }
   }
 
-  /** A bar of {@code total} units; null when nothing is to be shown. The caller closes it. */
+  /**
+   * Opens a progress bar of {@code total} units, which the caller must close. Returns null if bars
+   * are not shown.
+   */
   @Nullable ProgressBar open(String task, long total, String unit) {
     if (!shown) {
       return null;

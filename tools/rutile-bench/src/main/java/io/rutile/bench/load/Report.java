@@ -75,7 +75,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     return JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValueAsString(root);
   }
 
-  /** The cluster's throughput relative to each other target's, by name. */
+  /** Returns the cluster's throughput relative to each other target's, by name. */
   Map<String, Double> ratios() {
     Map<String, Double> ratios = new LinkedHashMap<>();
     double cluster = measurements.getFirst().perSecond();
@@ -89,7 +89,9 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     return measurements.size() > 1 && measurements.get(1).isCluster();
   }
 
-  /** The cluster's figures relative to the second cluster's. For latency, lower is better. */
+  /**
+   * Returns the cluster's figures relative to the second cluster's. For latency, lower is better.
+   */
   private Map<String, Double> secondClusterRatios() {
     Measurement cluster = measurements.getFirst();
     Measurement other = measurements.get(1);

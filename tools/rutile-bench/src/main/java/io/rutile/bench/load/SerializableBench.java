@@ -165,7 +165,10 @@ final class SerializableBench implements Callable<Integer> {
     return new Side(options, new Measurement(name), new long[callers]);
   }
 
-  /** The measurement includes the transactions in flight at the end, which are the slowest. */
+  /**
+   * Runs one round. The measurement includes the transactions in flight at the end, which are the
+   * slowest.
+   */
   private void run(Rutile db, Load load, Side side) throws InterruptedException {
     AtomicBoolean stop = new AtomicBoolean();
     List<Thread> threads = new ArrayList<>();
@@ -222,7 +225,9 @@ final class SerializableBench implements Callable<Integer> {
     txn.put(key(caller, first + SCANNED_KEYS + 1), VALUE);
   }
 
-  /** The offset gives all numbers the same length, and so keeps them in order. */
+  /**
+   * Builds a key. The offset gives all numbers the same length, so that the keys sort numerically.
+   */
   private static Bytes key(int caller, int number) {
     return Bytes.of(PREFIX + caller + "/" + (KEYS_PER_CALLER + number));
   }

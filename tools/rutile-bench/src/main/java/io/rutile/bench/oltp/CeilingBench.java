@@ -30,7 +30,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile bench ceiling}. */
+/** {@code rutile bench ceiling}: estimates how many cores a store's writes can use. */
 @Command(
     name = "ceiling",
     mixinStandardHelpOptions = true,
@@ -43,7 +43,10 @@ public final class CeilingBench implements Callable<Integer> {
   private static final int STORES = 3;
   private static final int ROWS = 100_000;
 
-  /** With far more threads than cores, a wait for the CPU must not cause a failover. */
+  /**
+   * Long timeouts, so that waiting for a CPU does not cause a failover when there are far more
+   * threads than cores.
+   */
   private static final String LONG_TIMEOUTS =
       """
       [raftstore]
@@ -97,7 +100,7 @@ public final class CeilingBench implements Callable<Integer> {
     require(
         port > 0 && port <= (1 << 16) - LocalCluster.portsFor(STORES), "--port is out of range");
 
-    // The JVM's own threads are sized for the cores that it really has.
+    // Size the JVM's compiler and GC threads for the real number of cores.
     String flags =
         "-XX:ActiveProcessorCount="
             + cores

@@ -28,7 +28,10 @@ final class Comparison {
 
   private Comparison() {}
 
-  /** Each round's CPU is compared with the baseline's in the same round. */
+  /**
+   * Formats one cluster's row. Each round's CPU time is compared with the baseline's in the same
+   * round.
+   */
   static String row(Load load, String name, List<Round> rounds, List<Round> baseline) {
     double[] ratios =
         IntStream.range(0, rounds.size())

@@ -16,7 +16,10 @@ record Contender(String name, Database database, Sessions sessions, List<Long> s
   /** One measurement. */
   record Round(double perSecond, Cost perTransaction) {}
 
-  /** The metrics are fetched outside the measured interval, since that costs CPU too. */
+  /**
+   * Runs and measures one round. The metrics are fetched outside the measured interval, since
+   * fetching them costs CPU too.
+   */
   Round measure(Load load, long nanos, int rate) {
     double allocatedBefore = allocatedBytes();
     Cost before = Cost.of(storePids).withAllocatedBytes(allocatedBefore);

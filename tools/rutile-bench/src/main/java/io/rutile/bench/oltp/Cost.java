@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Resources that processes have used, from Linux's {@code /proc}. An unknown figure is NaN.
+ * The resources that processes have used, from Linux's {@code /proc}. An unknown figure is NaN.
  *
  * @param cpuMicros the CPU time, excluding the JIT compiler's threads
- * @param systemCalls reads and writes only, as the kernel counts no others
+ * @param systemCalls the number of read and write system calls; the kernel counts no others
  * @param writtenBytes the bytes sent to the disk, in whole pages
  */
 record Cost(
@@ -22,7 +22,10 @@ record Cost(
   private static final double NONE = Double.NaN;
   private static final Cost UNKNOWN = new Cost(NONE, NONE, NONE, NONE, NONE, NONE);
 
-  /** Sums over the live threads, so a thread that ends takes its share with it. */
+  /**
+   * Reads the current totals of the processes. CPU time and context switches are summed over the
+   * live threads, so threads that have exited are not counted.
+   */
   static Cost of(List<Long> pids) {
     double[] micros = new double[2];
     double switches = 0;
@@ -47,7 +50,7 @@ record Cost(
         : new Cost(micros[0], micros[1], switches, calls, NONE, written);
   }
 
-  /** The number on the line that starts with {@code name}. */
+  /** Returns the number on the line that starts with {@code name}. */
   static double field(List<String> lines, String name) {
     return lines.stream()
         .filter(line -> line.startsWith(name))
@@ -60,7 +63,7 @@ record Cost(
     return new Cost(cpuMicros, jitMicros, contextSwitches, systemCalls, bytes, writtenBytes);
   }
 
-  /** What each of the transactions since {@code before} has cost. */
+  /** Returns the average cost of the transactions since {@code before}. */
   Cost perTransaction(Cost before, long transactions) {
     return new Cost(
         (cpuMicros - before.cpuMicros) / transactions,

@@ -85,7 +85,7 @@ final class Database implements AutoCloseable {
   }
 
   /**
-   * Sends one request per region, all at once, and retries those that meet a region error.
+   * Sends one request per region in parallel, and retries those that fail with a region error.
    *
    * @param keys the keys in ascending order
    * @param request builds the request for the keys of one region
@@ -132,7 +132,7 @@ final class Database implements AutoCloseable {
   }
 
   /**
-   * Makes a region start at each key; waits for a store that is still starting.
+   * Splits regions at the keys, retrying while a store is still starting.
    *
    * @param keys the split keys in ascending order
    */
@@ -142,7 +142,9 @@ final class Database implements AutoCloseable {
     }
   }
 
-  /** Returns how many of the keys now start a region. */
+  /**
+   * Splits the region that contains the first key. Returns how many of the keys now start a region.
+   */
   private int splitFirstRegion(List<ByteString> keys) {
     Backoff backoff = router.backoff(TIMEOUT);
     while (true) {

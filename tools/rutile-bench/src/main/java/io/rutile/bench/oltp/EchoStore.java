@@ -83,7 +83,7 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
     server.shutdownNow();
   }
 
-  /** Overwrites a preallocated file, as the Raft log does. */
+  /** Group-commits queued writes by overwriting a preallocated file, as the Raft log does. */
   private void writeLog(Path path) {
     try (FileChannel log =
         FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

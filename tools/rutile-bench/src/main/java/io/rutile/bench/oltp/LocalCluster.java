@@ -25,7 +25,7 @@ final class LocalCluster implements AutoCloseable {
       capacity = "1GB"
       """;
 
-  /** What the stores get in addition to the defaults. */
+  /** JVM flags and TOML configuration that are added to the stores' defaults. */
   record StoreOptions(String jvmFlags, String toml) {
     static final StoreOptions NONE = new StoreOptions("", "");
   }
@@ -36,7 +36,7 @@ final class LocalCluster implements AutoCloseable {
   private final int stores;
   private final StoreOptions storeOptions;
 
-  /** PD, then the stores. Also read by the shutdown hook. */
+  /** The PD process, followed by the store processes. Also read by the shutdown hook. */
   private final List<Process> processes = new CopyOnWriteArrayList<>();
 
   LocalCluster(
@@ -133,6 +133,8 @@ final class LocalCluster implements AutoCloseable {
   }
 
   /**
+   * Returns a store's status address.
+   *
    * @param store an index into {@link #storePids}
    */
   String statusAddress(int store) {

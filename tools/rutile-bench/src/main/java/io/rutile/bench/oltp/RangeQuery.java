@@ -12,7 +12,7 @@ import io.rutile.proto.tipb.FieldType;
 import io.rutile.proto.tipb.TableScan;
 import java.util.List;
 
-/** What TiDB pushes down of sysbench's four queries over {@code id BETWEEN ? AND ?}. */
+/** The pushed-down parts of sysbench's four queries over {@code id BETWEEN ? AND ?}. */
 enum RangeQuery {
   /** {@code SELECT c}. */
   SIMPLE,

@@ -22,7 +22,7 @@ final class Scratch implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(onSignal);
   }
 
-  /** Does not wait for the servers. */
+  /** Starts a cluster, without waiting for its servers to be ready. */
   synchronized LocalCluster startCluster(
       Path distribution, int firstPort, int stores, LocalCluster.StoreOptions options)
       throws IOException {

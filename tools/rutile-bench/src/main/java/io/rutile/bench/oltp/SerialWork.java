@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
  */
 record SerialWork(double totalMicros, Map<String, Double> micros) {
   /**
-   * A profile does not show which locks are held, so they are identified by their holders' methods.
+   * Stack patterns of the methods that hold each lock, since a profile does not show which locks
+   * are held.
    */
   private static final Map<String, Pattern> LOCKS =
       Map.of(
@@ -33,7 +34,9 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
       Pattern.compile("GC Thread|G1 |rocksdb|read-|query-|scheduler-|ForkJoin");
 
   /**
-   * @param profile collapsed stacks of the same interval
+   * Computes the work between two readings of a store's threads.
+   *
+   * @param profile the collapsed stacks of the same interval
    */
   static SerialWork between(
       Map<String, ThreadUse> before, Map<String, ThreadUse> after, List<String> profile) {

@@ -28,7 +28,7 @@ final class Session {
     this.background = background;
   }
 
-  /** Inserts one of {@code shares} equal shares of each table's rows. */
+  /** Inserts the rows of one shard, with each table divided into {@code shares} equal shards. */
   void insertRows(int share, int shares) {
     for (Table table : Table.ALL) {
       for (int first = 1 + share * ROWS_PER_INSERT;
@@ -106,7 +106,10 @@ final class Session {
     transaction.put(key, Row.decode(value).withRandomC(random).encode(), Assertion.Exist);
   }
 
-  /** TiDB tries an autocommit statement optimistically, and pessimistically after a conflict. */
+  /**
+   * Updates the hot row as TiDB runs an autocommit statement: optimistically first, and
+   * pessimistically after a conflict.
+   */
   private void updateHotRow() throws Aborted {
     ByteString key = Table.ALL.getFirst().rowKey(1);
     try {

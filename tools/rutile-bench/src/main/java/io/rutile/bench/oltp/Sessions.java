@@ -74,7 +74,10 @@ final class Sessions {
     return committed.get();
   }
 
-  /** Returns when all sessions and their background commits have ended. */
+  /**
+   * Runs {@code work} in every session, and returns when all sessions and their background commits
+   * have ended.
+   */
   private void inEach(ObjIntConsumer<Session> work) {
     try (ExecutorService commits = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService sessions = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -17,9 +17,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches requests to one store as TiDB does: one sender puts whatever is queued into a message,
- * and uses four connections round-robin. Thread-safe. The sessions bound the queue, since each
- * waits for its responses.
+ * Batches requests to one store as TiDB does: one sender puts all queued requests into a message,
+ * and uses four connections round-robin. Thread-safe. The queue is bounded by the number of
+ * sessions, since each waits for its responses.
  */
 final class StoreConnection implements StreamObserver<BatchCommandsResponse>, AutoCloseable {
   private static final int CONNECTIONS = 4;

@@ -62,7 +62,7 @@ record Table(long id) {
     }
   }
 
-  /** The key before all rows and index entries, where TiDB splits off a new table. */
+  /** Returns the key before all rows and index entries, where TiDB splits off a new table. */
   ByteString prefix() {
     return unsafeWrap(TableKeys.records(id), 0, 1 + Long.BYTES);
   }

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** The CPU time and context switches of one thread, from Linux's {@code /proc}. */
 record ThreadUse(String name, double cpuMicros, long contextSwitches) {
-  /** The live threads, by their IDs. */
+  /** Reads the live threads of a process, keyed by thread ID. */
   static Map<String, ThreadUse> of(long pid) throws IOException {
     Map<String, ThreadUse> found = new HashMap<>();
     try (Stream<Path> threads = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {

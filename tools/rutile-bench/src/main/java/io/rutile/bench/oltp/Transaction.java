@@ -180,7 +180,10 @@ final class Transaction {
     write(Mutation.newBuilder().setOp(Op.Del).setKey(key), Assertion.Exist);
   }
 
-  /** An assertion is about the state before the transaction, so a key keeps its first one. */
+  /**
+   * Buffers a mutation. An assertion describes the state before the transaction, so a key keeps its
+   * first assertion.
+   */
   private void write(Mutation.Builder mutation, Assertion assertion) {
     Mutation earlier = writes.get(mutation.getKey());
     mutation.setAssertion(earlier == null ? assertion : earlier.getAssertion());
@@ -188,8 +191,8 @@ final class Transaction {
   }
 
   /**
-   * Commits. Only a transaction of one key may be optimistic and conflict with others, because a
-   * conflict is not rolled back.
+   * Commits. An optimistic transaction that may conflict must write only one key, because a
+   * conflicting prewrite is not rolled back.
    *
    * @param background sends the commit requests of async commit, which no session waits for
    */
@@ -232,7 +235,10 @@ final class Transaction {
     background.execute(() -> commit(keys, decidedTs));
   }
 
-  /** Pessimistic locks are kept in memory, so a failover loses them. */
+  /**
+   * Returns whether a prewrite failed because its pessimistic lock was lost. These locks are kept
+   * in memory, so a failover loses them.
+   */
   private static boolean reportsLostLock(Response part) {
     return part.getPrewrite().getErrorsList().stream()
         .anyMatch(error -> error.getAbort().contains("PessimisticLockNotFound"));

@@ -48,7 +48,7 @@ final class BenchPd {
     this.clock = clock;
   }
 
-  /** A connection for one store. */
+  /** Returns a connection for one store. */
   PdGateway gateway() {
     return new Gateway();
   }
@@ -57,17 +57,17 @@ final class BenchPd {
     return lastId.incrementAndGet();
   }
 
-  /** The latest heartbeat of a region. */
+  /** Returns the latest heartbeat of a region. */
   @Nullable RegionHeartbeatRequest report(long regionId) {
     return reports.get(regionId);
   }
 
-  /** The latest heartbeats of all regions, by id. */
+  /** Returns the latest heartbeats of all regions, ordered by region ID. */
   List<RegionHeartbeatRequest> reports() {
     return List.copyOf(reports.values());
   }
 
-  /** The latest heartbeat of the region that holds a key. */
+  /** Returns the latest heartbeat of the region that holds a key. */
   @Nullable RegionHeartbeatRequest locate(byte[] key) {
     return reports.values().stream()
         .filter(report ->

@@ -27,7 +27,7 @@ final class CountingEngine extends ForwardingEngine {
   /** Buffered puts to {@link Cf#RAFT}. Guarded by this. */
   private final Map<ByteBuffer, byte[]> states = new HashMap<>();
 
-  /** Guarded by this. */
+  /** The number of batches written. Guarded by {@code this}. */
   private long changes;
 
   CountingEngine(KvEngine engine) {
@@ -108,7 +108,7 @@ final class CountingEngine extends ForwardingEngine {
     return super.snapshot();
   }
 
-  /** Owned by one thread. */
+  /** A batch that counts data puts and buffers Raft CF puts. Owned by one thread. */
   private static final class CountingBatch implements WriteBatch {
     private final WriteBatch batch;
 

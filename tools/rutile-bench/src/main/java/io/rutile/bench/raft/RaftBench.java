@@ -135,7 +135,7 @@ public final class RaftBench implements Callable<Integer> {
 
   private void idle(RaftCluster cluster, PrintWriter out) throws IOException {
     cluster.awaitHibernation();
-    System.gc(); // excludes the load's garbage from the idle footprint
+    System.gc(); // Exclude the load's garbage from the idle footprint.
     long cpu = RaftLoad.cpuNanos();
     long until = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(idleSeconds);
     clock.awaitMonotonic(until);
@@ -151,7 +151,7 @@ public final class RaftBench implements Callable<Integer> {
         ManagementFactory.getThreadMXBean().getThreadCount());
   }
 
-  /** Zero on systems without {@code /proc}. */
+  /** Returns the resident set size in KiB, or 0 on systems without {@code /proc}. */
   private static long rssKib() throws IOException {
     Path status = Path.of("/proc/self/status");
     if (!Files.isReadable(status)) {

@@ -13,8 +13,8 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a fixed number of writes in flight for the benchmark's duration. Each lane starts its next
- * write on the thread that acknowledges the previous one, so one thread uses it at a time.
+ * Keeps a fixed number of writes in flight for the benchmark's duration. Each write is started by
+ * the thread that acknowledges the previous one.
  */
 final class RaftLoad {
   private static final double NANOS_PER_MICRO = 1e3;
@@ -68,7 +68,7 @@ final class RaftLoad {
     }
   }
 
-  /** Runs until all lanes have finished. */
+  /** Runs the load, and waits until all writes have finished. */
   Result run() {
     for (int i = 0; i < options.inFlight; i++) {
       writeUntilPending();
@@ -109,7 +109,10 @@ final class RaftLoad {
             ManagementFactory.getThreadMXBean().getThreadCount()));
   }
 
-  /** Loops rather than recurses while writes complete immediately, as rejected ones do. */
+  /**
+   * Issues writes until one is pending. It loops instead of recursing, because rejected writes
+   * complete immediately.
+   */
   private void writeUntilPending() {
     while (true) {
       long sent = clock.monotonicNanos();

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile backup}. */
+/** {@code rutile backup}: takes a snapshot backup. */
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
@@ -38,7 +38,9 @@ public final class BackupCommand implements Runnable {
 
   @Spec CommandSpec spec;
 
-  /** Optional only because the subcommand does not take it. */
+  /**
+   * The destination. It is optional only because the {@code verify} subcommand does not take it.
+   */
   @Parameters(
       arity = "0..1",
       paramLabel = "STORAGE",

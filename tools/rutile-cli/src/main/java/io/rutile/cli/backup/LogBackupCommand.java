@@ -25,7 +25,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile log-backup}. */
+/** {@code rutile log-backup}: manages the log backup task for point-in-time recovery. */
 @Command(
     name = "log-backup",
     mixinStandardHelpOptions = true,

@@ -10,7 +10,7 @@ import me.tongfei.progressbar.ProgressBarStyle;
 final class ProgressBars implements ProgressListener {
   private static final int UPDATE_MILLIS = 500;
 
-  /** A coordinator's context for a command. Its virtual threads end with the process. */
+  /** Creates the coordinator context for a command. Its virtual threads end with the process. */
   static CoordinatorContext newContext() {
     boolean terminal = System.console() != null && System.console().isTerminal();
     return CoordinatorContext.system(

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile restore}. */
+/** {@code rutile restore}: restores snapshot backups, and optionally a log backup. */
 @Command(
     name = "restore",
     mixinStandardHelpOptions = true,

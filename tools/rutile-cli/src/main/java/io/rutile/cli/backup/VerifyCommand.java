@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile backup verify}. */
+/** {@code rutile backup verify}: checks the files of a backup. */
 @Command(
     name = "verify",
     mixinStandardHelpOptions = true,

@@ -20,7 +20,9 @@ public final class PdEndpoints {
 
   private PdEndpoints() {}
 
-  /** No endpoint accepts a connection. The message gives the cause for each. */
+  /**
+   * Thrown when no endpoint accepts a connection. The message gives the cause for each endpoint.
+   */
   public static final class UnreachableException extends RutileException {
     private UnreachableException(String causes) {
       super(ErrorCodes.SERVER_IO, ErrorCategory.CALLER, "cannot reach PD at " + causes);

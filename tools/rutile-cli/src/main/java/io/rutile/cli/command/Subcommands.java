@@ -11,9 +11,11 @@ public final class Subcommands {
   private Subcommands() {}
 
   /**
-   * @param commands picocli classes
+   * Adds subcommands to {@code line}.
+   *
+   * @param commands the picocli command classes
    * @param isCalled whether the named command may run; the others get a stub with just the name and
-   *     description, for the help of {@code line}
+   *     description, for the help text
    */
   public static void add(CommandLine line, List<Class<?>> commands, Predicate<String> isCalled) {
     for (Class<?> command : commands) {

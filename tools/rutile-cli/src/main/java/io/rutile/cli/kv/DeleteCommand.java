@@ -17,7 +17,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "delete", description = "Deletes a key if it exists, or a range of keys.")
 final class DeleteCommand extends KvSubcommand {
-  /** Allows for transactions that begin while the range is being checked. */
+  /**
+   * A margin on the current timestamp, for transactions that begin while the range is being
+   * checked.
+   */
   private static final long CLOCK_MARGIN = TimeStamp.compose(TimeUnit.DAYS.toMillis(1), 0);
 
   @Parameters(paramLabel = "KEY")
@@ -64,7 +67,10 @@ final class DeleteCommand extends KvSubcommand {
     return Range.of(first, end);
   }
 
-  /** Without a keyspace, raw keys share a column family with the long values of transactions. */
+  /**
+   * Deletes a raw range, unless it contains transactional data. Without a keyspace, raw keys share
+   * a column family with the long values of transactions.
+   */
   private int deleteRaw(Rutile db, Range range) {
     if (!hasKeyspace()) {
       long now = db.timestamp();
@@ -84,7 +90,10 @@ final class DeleteCommand extends KvSubcommand {
     return ExitCode.OK;
   }
 
-  /** A transaction stores a long value under the encoded key, followed by its start ts. */
+  /**
+   * Returns the transactional key if {@code stored} looks like the key of a transaction's long
+   * value, which is the encoded key followed by the start ts.
+   */
   private static Optional<Bytes> transactionalKey(byte[] stored, long now) {
     if (stored.length <= KeyCodec.TIMESTAMP_LENGTH) {
       return Optional.empty();

@@ -41,7 +41,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   static final int NOT_FOUND = 3;
   static final int UNDETERMINED = 4;
 
-  /** What a shell reports for a process that SIGPIPE has ended. */
+  /** The exit code that a shell reports for a process killed by SIGPIPE. */
   private static final int BROKEN_PIPE = 141;
 
   /** How keys and values are written on the command line. */

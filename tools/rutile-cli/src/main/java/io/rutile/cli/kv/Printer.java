@@ -39,7 +39,10 @@ final class Printer implements AutoCloseable {
     }
   }
 
-  /** JSON itself allows DEL, C1 controls and bidirectional overrides unescaped. */
+  /**
+   * The characters to escape in JSON output. They include DEL, C1 controls and bidirectional
+   * overrides, although JSON allows those unescaped.
+   */
   private static final Pattern ESCAPED_IN_JSON = Pattern.compile("[\"\\\\\\p{C}\\p{Zl}\\p{Zp}]");
 
   private final Format format;
@@ -69,7 +72,7 @@ final class Printer implements AutoCloseable {
     };
   }
 
-  /** Prints a field. Only JSON escapes it. */
+  /** Prints a text field. The value is escaped only in JSON format. */
   Printer text(String name, String value) throws IOException {
     if (isJson()) {
       out.append(atLineStart ? "{\"" : ",\"").append(name).append("\":\"");

@@ -13,7 +13,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "put", description = "Sets the value of a key.")
 final class PutCommand extends KvSubcommand {
-  /** Four times what stores accept by default, and small enough for a tool's heap. */
+  /**
+   * The maximum size of a value on stdin: four times what stores accept by default, and small
+   * enough for a tool's heap.
+   */
   private static final int STDIN_MIB_MAX = 32;
 
   @Parameters(index = "0", paramLabel = "KEY")

@@ -28,7 +28,10 @@ record Streams(InputStream in, OutputStream out, IntPredicate isTerminal) {
     return isTerminal.test(1);
   }
 
-  /** {@code System.console()} only tells whether both stdin and stdout are terminals. */
+  /**
+   * Calls {@code isatty}, because {@code System.console()} only tells whether both stdin and stdout
+   * are terminals.
+   */
   @SuppressWarnings("restricted") // One call into the C library.
   private static boolean isatty(int descriptor) {
     Linker linker = Linker.nativeLinker();

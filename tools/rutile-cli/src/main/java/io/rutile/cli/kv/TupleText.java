@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes as a tuple in the form of {@link Tuple#toString}, or escaped if they are not one. Only a
- * tuple begins with a parenthesis, so parsing what was printed gives the same bytes. An instance
- * parses one text.
+ * Formats bytes as a tuple in the form of {@link Tuple#toString}, or as escaped text if they are
+ * not a tuple, and parses both forms. Only a tuple begins with a parenthesis, so formatting and
+ * parsing round-trip. An instance parses one string.
  */
 final class TupleText {
   private static final Pattern OPEN = token("\\(");
@@ -50,8 +50,8 @@ final class TupleText {
   }
 
   /**
-   * Prints plain text and {@link Bytes#ofLong} numbers escaped, since they can parse as tuples by
-   * accident.
+   * Formats a value. Plain text and {@link Bytes#ofLong} numbers are always escaped, since they can
+   * parse as tuples by accident.
    */
   static String formatValue(Bytes value) {
     boolean accidental =
@@ -59,7 +59,10 @@ final class TupleText {
     return accidental ? escaped(value) : formatKey(value);
   }
 
-  /** Returns empty if the text would lose information, such as the payload of a NaN. */
+  /**
+   * Formats bytes as a tuple. Returns empty if they are not one, or if the text would lose
+   * information, such as the payload of a NaN.
+   */
   private static Optional<String> asTuple(Bytes bytes) {
     try {
       return Optional.of(Tuple.unpack(bytes).toString()).filter(text -> parse(text).equals(bytes));

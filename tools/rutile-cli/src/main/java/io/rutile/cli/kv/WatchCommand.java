@@ -50,7 +50,7 @@ final class WatchCommand extends KvSubcommand {
         Watch watch = since == null ? db.watch(prefixBytes) : db.watch(prefixBytes, since);
         Printer printer = output.printer(streams())) {
       printErr("Watching for commits after " + watch.checkpoint() + ".");
-      // --since can resume only between commits.
+      // Stop only at the end of a commit, because --since cannot resume in the middle of one.
       Change change;
       do {
         change = watch.take();
@@ -63,7 +63,10 @@ final class WatchCommand extends KvSubcommand {
     return ExitCode.OK;
   }
 
-  /** The timestamp is a string in JSON, since many parsers would round a 64-bit number. */
+  /**
+   * Prints one change. The timestamp is a string in JSON, since many parsers would round a 64-bit
+   * number.
+   */
   private static void print(Change change, Printer printer) throws IOException {
     printer
         .text("commit_ts", Long.toString(change.commitTimestamp()))

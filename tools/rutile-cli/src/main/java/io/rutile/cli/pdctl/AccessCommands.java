@@ -71,7 +71,10 @@ final class AccessCommands {
     return body;
   }
 
-  /** An unset shell variable must not turn into a grant of every key. */
+  /**
+   * Returns an option's value and rejects an empty one, so that an unset shell variable does not
+   * turn into a grant of every key.
+   */
   private static String value(Arguments arguments, String option) {
     String value = arguments.option(option, "");
     if (value.isEmpty()) {

@@ -76,7 +76,7 @@ record HttpCall(int status, String body) {
     SSLContext context = tls == null ? defaultContext() : tls;
     SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, port, true);
     SSLParameters parameters = socket.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm("HTTPS"); // verify the host name
+    parameters.setEndpointIdentificationAlgorithm("HTTPS"); // Verify the host name.
     socket.setSSLParameters(parameters);
     return socket;
   }

@@ -24,8 +24,10 @@ record JsonFile(Path path, JsonNode root, List<UnknownField> ignored) {
   private static final int MAX_BYTES = 32 << 20;
 
   /**
-   * @param fields the names that the file may use, at any depth
-   * @throws PdCtlException if it is unreadable or malformed, or a field is misspelt
+   * Reads and validates a file.
+   *
+   * @param fields the field names that the file may use, at any depth
+   * @throws PdCtlException if the file is unreadable or malformed, or a field is misspelled
    */
   static JsonFile read(String name, List<String> fields) {
     Path path = Path.of(name);

@@ -85,7 +85,7 @@ public final class PdHttp implements AutoCloseable {
 
   static String indented(String json) {
     if (json.startsWith("{\n") || json.startsWith("[\n")) {
-      return json.strip(); // PD already indents most responses
+      return json.strip(); // PD already indents most responses.
     }
     try {
       return IndentedJson.WRITER.writeValueAsString(JsonMapper.shared().readTree(json));

@@ -59,8 +59,8 @@ final class Shell {
   }
 
   /**
-   * With an unwritable history file, as in a read-only home, JLine prints a stack trace after every
-   * command.
+   * Returns whether the history file can be written. If it cannot, as in a read-only home
+   * directory, JLine prints a stack trace after every command.
    */
   private static boolean isWritable(Path file) {
     return Files.isWritable(Files.exists(file) ? file : file.resolveSibling("."));

@@ -115,7 +115,7 @@ final class StoreCommands {
       String label = arguments.text(i);
       int equals = label.indexOf('=');
       if (equals < 0) {
-        labels.put(label, arguments.text(++i)); // the syntax of older PD releases
+        labels.put(label, arguments.text(++i)); // The "key value" syntax of older PD releases.
       } else {
         labels.put(label.substring(0, equals), label.substring(equals + 1));
       }

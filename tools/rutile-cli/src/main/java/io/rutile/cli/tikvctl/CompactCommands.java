@@ -104,7 +104,7 @@ final class CompactCommands {
         + "\") success!";
   }
 
-  /** {@code compact}. */
+  /** The {@code compact} subcommand. */
   @Command(
       name = "compact",
       mixinStandardHelpOptions = true,
@@ -139,7 +139,7 @@ final class CompactCommands {
     }
   }
 
-  /** {@code compact-cluster}. */
+  /** The {@code compact-cluster} subcommand. */
   @Command(
       name = "compact-cluster",
       mixinStandardHelpOptions = true,

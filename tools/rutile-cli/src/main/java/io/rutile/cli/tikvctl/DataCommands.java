@@ -14,7 +14,7 @@ import picocli.CommandLine.ParentCommand;
 final class DataCommands {
   private DataCommands() {}
 
-  /** {@code size}. */
+  /** The {@code size} subcommand. */
   @Command(
       name = "size",
       mixinStandardHelpOptions = true,
@@ -50,7 +50,7 @@ final class DataCommands {
     }
   }
 
-  /** {@code print}. */
+  /** The {@code print} subcommand. */
   @Command(
       name = "print",
       mixinStandardHelpOptions = true,
@@ -85,7 +85,7 @@ final class DataCommands {
     }
   }
 
-  /** {@code raw-scan}. */
+  /** The {@code raw-scan} subcommand. */
   @Command(
       name = "raw-scan",
       mixinStandardHelpOptions = true,

@@ -116,7 +116,10 @@ final class FlashbackCommands {
               regions.getLast().getEndKey().toByteArray()));
     }
 
-    /** The ranges of those regions that overlap the given range, with adjacent ones joined. */
+    /**
+     * Returns the ranges of the listed regions that overlap the requested range, with adjacent
+     * ranges merged.
+     */
     private List<KeyRange> listed(PdClient pd, Set<Long> ids) {
       List<KeyRange> sorted =
           ids.stream()

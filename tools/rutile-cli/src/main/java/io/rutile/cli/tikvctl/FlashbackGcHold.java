@@ -25,7 +25,10 @@ final class FlashbackGcHold {
     this.clock = clock;
   }
 
-  /** Returns the safe point. If it is already above the version, nothing is held. */
+  /**
+   * Holds GC at the version, and returns the safe point. If the safe point is already above the
+   * version, nothing is held.
+   */
   long tryHold(long version) {
     long now = clock.monotonicNanos();
     Long renewed = renewedNanosByVersion.get(version);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param flags the flags that selected the regions
  * @param ranges the encoded key ranges that were selected when the flashback began
- * @param commitTs 0 until all ranges are closed
+ * @param commitTs the flashback's commit ts; 0 until all ranges are closed
  */
 record FlashbackJob(
     long version, String flags, List<KeyRange> ranges, long startTs, long commitTs) {
@@ -27,8 +27,8 @@ record FlashbackJob(
   }
 
   /**
-   * Whether all ranges have been closed. After that, a region that is open again has finished its
-   * flashback.
+   * Returns whether all ranges have been closed. After that, a region that is open again has
+   * finished its flashback.
    */
   boolean isPrepared() {
     return commitTs != 0;
@@ -40,6 +40,8 @@ record FlashbackJob(
   }
 
   /**
+   * Saves this job in PD.
+   *
    * @param previous the job that PD must currently hold, or null for none
    */
   FlashbackJob save(PdClient pd, @Nullable FlashbackJob previous) {

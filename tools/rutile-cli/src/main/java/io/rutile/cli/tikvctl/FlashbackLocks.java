@@ -47,7 +47,10 @@ final class FlashbackLocks {
     ranges.forEach(range -> leaders.forEach(range, this::resolve));
   }
 
-  /** The last, empty page also proves that the region has not split meanwhile. */
+  /**
+   * Resolves the locks in one region. It scans until a page is empty, which also proves that the
+   * region has not split meanwhile.
+   */
   private Optional<String> resolve(DebugClient store, Slice slice) {
     ScanLockResponse page = scan(store, slice, Leaders.startKey(slice));
     while (page.getLocksCount() > 0) {

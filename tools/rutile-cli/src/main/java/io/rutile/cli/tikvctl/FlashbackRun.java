@@ -39,6 +39,8 @@ import java.util.function.Supplier;
 record FlashbackRun(
     Leaders leaders, FlashbackGcHold gc, long version, String flags, Consumer<String> out) {
   /**
+   * Starts or resumes the flashback.
+   *
    * @param selection supplies the encoded key ranges; unused when resuming
    */
   void run(Supplier<List<KeyRange>> selection) {
@@ -88,7 +90,10 @@ record FlashbackRun(
     return true;
   }
 
-  /** Resolves locks up front, since they cannot be resolved once a region is closed. */
+  /**
+   * Starts a new job. Locks are resolved first, since they cannot be resolved once a region is
+   * closed.
+   */
   private FlashbackJob begin(List<KeyRange> ranges) {
     requireApiV1(ranges.getFirst().start());
     holdGc();

@@ -13,7 +13,7 @@ import picocli.CommandLine.ParentCommand;
 final class IdentityCommands {
   private IdentityCommands() {}
 
-  /** {@code bad-regions}. */
+  /** The {@code bad-regions} subcommand. */
   @Command(
       name = "bad-regions",
       mixinStandardHelpOptions = true,
@@ -33,7 +33,7 @@ final class IdentityCommands {
     }
   }
 
-  /** {@code bad-ssts}. */
+  /** The {@code bad-ssts} subcommand. */
   @Command(
       name = "bad-ssts",
       mixinStandardHelpOptions = true,
@@ -60,7 +60,7 @@ final class IdentityCommands {
     }
   }
 
-  /** {@code show-cluster-id}. */
+  /** The {@code show-cluster-id} subcommand. */
   @Command(
       name = "show-cluster-id",
       aliases = "cluster",
@@ -76,7 +76,7 @@ final class IdentityCommands {
     }
   }
 
-  /** {@code store}. */
+  /** The {@code store} subcommand. */
   @Command(
       name = "store",
       mixinStandardHelpOptions = true,

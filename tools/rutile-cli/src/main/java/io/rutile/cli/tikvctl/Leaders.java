@@ -19,10 +19,10 @@ import java.util.Optional;
  * failovers.
  */
 record Leaders(PdClient pd, ChannelPool channels) {
-  /** Longer than a leader election takes. */
+  /** The retry timeout. It is longer than a leader election takes. */
   static final Duration TIMEOUT = Duration.ofSeconds(25);
 
-  /** The work on one region. It must be idempotent. */
+  /** A call to one region. It must be idempotent. */
   @FunctionalInterface
   interface Call {
     /** Returns the reason to retry, or empty on success. */
@@ -55,12 +55,12 @@ record Leaders(PdClient pd, ChannelPool channels) {
         TIMEOUT);
   }
 
-  /** The slice's start as a user key, or empty if it is the region's start. */
+  /** Returns the slice's start as a user key, or empty if it is the region's start. */
   static ByteString startKey(Slice slice) {
     return userKey(slice.start(), slice.region().getStartKey());
   }
 
-  /** The slice's end as a user key, or empty if it is the region's end. */
+  /** Returns the slice's end as a user key, or empty if it is the region's end. */
   static ByteString endKey(Slice slice) {
     return userKey(slice.end(), slice.region().getEndKey());
   }

@@ -103,7 +103,7 @@ final class LocalStore implements StoreView {
     return records().ident().getApiVersion();
   }
 
-  /** Includes tombstones. */
+  /** Returns the IDs of all regions, including tombstones. */
   @Override
   public List<Long> regions() {
     return records().regions().stream().map(state -> state.getRegion().getId()).toList();

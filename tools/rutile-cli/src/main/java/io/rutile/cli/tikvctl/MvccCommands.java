@@ -57,7 +57,7 @@ final class MvccCommands {
     }
   }
 
-  /** {@code mvcc}. */
+  /** The {@code mvcc} subcommand. */
   @Command(
       name = "mvcc",
       mixinStandardHelpOptions = true,
@@ -90,7 +90,7 @@ final class MvccCommands {
     }
   }
 
-  /** {@code scan}. */
+  /** The {@code scan} subcommand. */
   @Command(
       name = "scan",
       mixinStandardHelpOptions = true,

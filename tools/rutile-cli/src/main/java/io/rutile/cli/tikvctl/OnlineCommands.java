@@ -18,7 +18,7 @@ import picocli.CommandLine.ParentCommand;
 final class OnlineCommands {
   private OnlineCommands() {}
 
-  /** {@code metrics}. */
+  /** The {@code metrics} subcommand. */
   @Command(
       name = "metrics",
       mixinStandardHelpOptions = true,
@@ -59,7 +59,7 @@ final class OnlineCommands {
     }
   }
 
-  /** {@code modify-tikv-config}. */
+  /** The {@code modify-tikv-config} subcommand. */
   @Command(
       name = "modify-tikv-config",
       mixinStandardHelpOptions = true,
@@ -92,7 +92,7 @@ final class OnlineCommands {
     }
   }
 
-  /** {@code consistency-check}. */
+  /** The {@code consistency-check} subcommand. */
   @Command(
       name = "consistency-check",
       mixinStandardHelpOptions = true,
@@ -120,7 +120,7 @@ final class OnlineCommands {
     }
   }
 
-  /** {@code split-region}. */
+  /** The {@code split-region} subcommand. */
   @Command(
       name = "split-region",
       mixinStandardHelpOptions = true,

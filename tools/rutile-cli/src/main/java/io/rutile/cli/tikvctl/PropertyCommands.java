@@ -13,7 +13,7 @@ import picocli.CommandLine.ParentCommand;
 final class PropertyCommands {
   private PropertyCommands() {}
 
-  /** {@code region-properties}. */
+  /** The {@code region-properties} subcommand. */
   @Command(
       name = "region-properties",
       mixinStandardHelpOptions = true,
@@ -41,7 +41,7 @@ final class PropertyCommands {
     }
   }
 
-  /** {@code range-properties}. */
+  /** The {@code range-properties} subcommand. */
   @Command(
       name = "range-properties",
       mixinStandardHelpOptions = true,
@@ -73,7 +73,7 @@ final class PropertyCommands {
     }
   }
 
-  /** {@code get-region-read-progress}. */
+  /** The {@code get-region-read-progress} subcommand. */
   @Command(
       name = "get-region-read-progress",
       mixinStandardHelpOptions = true,

@@ -26,7 +26,7 @@ import picocli.CommandLine.ParentCommand;
 final class RaftCommands {
   @ParentCommand TikvCtlCommand ctl;
 
-  /** {@code raft region}. */
+  /** The {@code raft region} subcommand. */
   @Command(
       name = "region",
       mixinStandardHelpOptions = true,
@@ -66,7 +66,7 @@ final class RaftCommands {
     }
   }
 
-  /** {@code raft log}. */
+  /** The {@code raft log} subcommand. */
   @Command(
       name = "log",
       mixinStandardHelpOptions = true,

@@ -32,13 +32,13 @@ final class SurgeryCommands {
     @Option(names = "--all-regions", description = "Select all regions of the store")
     boolean all;
 
-    /** Returns null for all regions. */
+    /** Returns the selected region IDs, or null if all regions are selected. */
     @Nullable Set<Long> chosen() {
       return all ? null : ids;
     }
   }
 
-  /** {@code unsafe-recover}. */
+  /** The {@code unsafe-recover} subcommand. */
   @Command(
       name = "unsafe-recover",
       mixinStandardHelpOptions = true,
@@ -49,7 +49,7 @@ final class SurgeryCommands {
     @ParentCommand TikvCtlCommand ctl;
   }
 
-  /** {@code unsafe-recover remove-fail-stores}. */
+  /** The {@code unsafe-recover remove-fail-stores} subcommand. */
   @Command(
       name = "remove-fail-stores",
       mixinStandardHelpOptions = true,
@@ -109,7 +109,7 @@ final class SurgeryCommands {
     }
   }
 
-  /** {@code unsafe-recover drop-unapplied-raftlog}. */
+  /** The {@code unsafe-recover drop-unapplied-raftlog} subcommand. */
   @Command(
       name = "drop-unapplied-raftlog",
       mixinStandardHelpOptions = true,
@@ -130,7 +130,7 @@ final class SurgeryCommands {
     }
   }
 
-  /** {@code tombstone}. */
+  /** The {@code tombstone} subcommand. */
   @Command(
       name = "tombstone",
       mixinStandardHelpOptions = true,
@@ -191,7 +191,7 @@ final class SurgeryCommands {
         .orElseThrow(() -> new TikvCtlException("no such region in pd: " + id));
   }
 
-  /** {@code recreate-region}. */
+  /** The {@code recreate-region} subcommand. */
   @Command(
       name = "recreate-region",
       mixinStandardHelpOptions = true,

@@ -74,7 +74,10 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         .thenApply(response -> valueOf(response.getValue(), response.getNotFound()));
   }
 
-  /** The seconds that a key has left, or {@link #NO_TTL}; empty if it does not exist. */
+  /**
+   * Returns a key's remaining TTL in seconds, {@link #NO_TTL} if it never expires, or empty if it
+   * does not exist.
+   */
   public CompletableFuture<Optional<Long>> ttlSeconds(byte[] key) {
     return send(
             key,
@@ -135,7 +138,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
                 valueOf(response.getPreviousValue(), response.getPreviousNotExist())));
   }
 
-  /** The keys that exist, in no particular order. */
+  /** Returns the entries of the keys that exist, in no particular order. */
   public CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
     List<Entry> found = Collections.synchronizedList(new ArrayList<>());
     Fanout.Step<ByteString> step =
@@ -161,7 +164,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         .thenApply(done -> found);
   }
 
-  /** If a key appears more than once, the last entry wins. */
+  /** Writes the entries. If a key appears more than once, the last entry wins. */
   public CompletableFuture<Void> putAll(List<Entry> entries, long ttlSeconds) {
     return putAll(pairFanout(), entries, ttlSeconds);
   }
@@ -213,7 +216,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         RawBatchDeleteResponse::getError);
   }
 
-  /** Deletes [start, end) region by region; an empty end is no bound. */
+  /** Deletes [start, end) region by region. An empty {@code end} means unbounded. */
   public CompletableFuture<Void> deleteRange(byte[] start, byte[] end) {
     if (end.length > 0 && Bytes.compare(start, end) >= 0) {
       return completedFuture(null);
@@ -310,8 +313,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
   }
 
   /**
-   * If a multi-request operation fails after one of its requests has succeeded, its result is
-   * undetermined.
+   * Fails a multi-request operation, as undetermined if some of its requests may have taken effect.
    */
   private static CompletableFuture<Void> partlyWritten(Throwable failure, Backoff whole) {
     if (!whole.undetermined()) {

@@ -117,7 +117,8 @@ final class Attempt<Q extends MessageLite, A> {
     if (error == null) {
       return Futures.finish(response);
     }
-    if (error.hasStoreNotMatch()) { // from TiKV, which ignores the identity headers
+    if (error.hasStoreNotMatch()) { // Only TiKV returns this error, because it ignores the identity
+      // headers.
       router.cluster().channels().onWrongServer(store, error.getMessage());
       router.cluster().transport().retireStream(store);
     }

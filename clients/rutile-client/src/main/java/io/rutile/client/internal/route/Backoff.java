@@ -77,7 +77,7 @@ public final class Backoff {
     return undetermined;
   }
 
-  /** Whether an attempt has failed. */
+  /** Returns whether an attempt has failed. */
   boolean retrying() {
     return pauses + redirects > 0;
   }
@@ -166,12 +166,15 @@ public final class Backoff {
     return pause(reason);
   }
 
-  /** A shorter pause, because the next attempt may find a new leader. */
+  /** Pauses with a lower maximum delay, because the next attempt may find a new leader. */
   CompletableFuture<Void> pauseForLeader(String reason, @Nullable Throwable cause) {
     return pause(reason, cause, LARGEST_FOR_LEADER_MILLIS);
   }
 
-  /** Retries at once, since the store has said where to go. Repeated redirects back off. */
+  /**
+   * Retries immediately, because the store has indicated where to send the request. Backs off after
+   * repeated redirects.
+   */
   CompletableFuture<Void> redirect(String reason) {
     lastReason = reason;
     return ++redirects <= FREE_REDIRECTS ? completedFuture(null) : pauseForLeader(reason, null);

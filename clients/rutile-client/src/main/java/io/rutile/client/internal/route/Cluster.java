@@ -41,7 +41,7 @@ public final class Cluster {
   private volatile boolean closed;
   private volatile boolean storeHasAnswered;
 
-  /** A cluster that is reached by unary calls, and so needs no closing. */
+  /** Creates a cluster that uses unary calls, and so does not need to be closed. */
   public Cluster(ChannelPool channels, PdClient pd, Clock clock) {
     this(channels, pd, clock, new UnaryTransport(channels), List.of());
   }
@@ -101,7 +101,7 @@ public final class Cluster {
                     : Futures.retryAfter(backoff.pause("PD's TSO has not reached " + least))));
   }
 
-  /** The greatest timestamp that this client has received; all future ones are above it. */
+  /** Returns the greatest timestamp that this client has received; all future ones are above it. */
   public long latestTimestamp() {
     return latestTimestamp.get();
   }
@@ -143,9 +143,10 @@ public final class Cluster {
   }
 
   /**
-   * Returns advice for an unreachable address. One that the application supplied cannot be wrongly
-   * advertised, and may already be a gateway's. Once a store has answered, the client is known to
-   * reach advertised addresses, so an outage is the likely cause.
+   * Returns a troubleshooting hint for an unreachable address. An address that the application
+   * supplied cannot be wrongly advertised, and may already be a gateway's. Once a store has
+   * responded, advertised addresses are known to be reachable, so an outage is the likely cause.
+   * Otherwise returns {@code ifAdvertised}.
    */
   String remedy(String address, String ifAdvertised) {
     if (endpoints.contains(ChannelPool.withoutScheme(address))) {

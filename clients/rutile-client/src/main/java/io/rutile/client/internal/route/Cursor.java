@@ -4,19 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The position of a scan. The next page may be asked for only when the previous one has arrived.
- */
+/** The position of a scan. Request the next page only after the previous one has arrived. */
 public interface Cursor {
-  /** The next entries; empty only at the end. */
+  /** Fetches the next page, which is empty only at the end of the scan. */
   CompletableFuture<List<Entry>> nextPage();
 
   /**
-   * Must be called before the application sees an entry. The call also covers all earlier entries.
+   * Records that the application has read this entry and all earlier ones. Must be called before
+   * the entry is exposed to the application.
    */
   default void onSeen(Entry entry) {}
 
-  /** All remaining entries. */
+  /** Fetches all remaining entries. */
   default CompletableFuture<List<Entry>> readAll() {
     List<Entry> all = new ArrayList<>();
     return Futures.repeat(() -> nextPage().thenApply(page -> !all.addAll(page)))

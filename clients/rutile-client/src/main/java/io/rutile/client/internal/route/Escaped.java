@@ -14,7 +14,10 @@ public final class Escaped {
 
   private Escaped() {}
 
-  /** Printable UTF-8 stays, a backslash is doubled, and any other byte becomes {@code \xNN}. */
+  /**
+   * Escapes bytes. Printable UTF-8 is kept, a backslash is doubled, and any other byte becomes
+   * {@code \xNN}.
+   */
   public static String of(byte[] bytes) {
     StringBuilder text = new StringBuilder(bytes.length);
     CharsetDecoder decoder = UTF_8.newDecoder();
@@ -40,7 +43,7 @@ public final class Escaped {
     }
   }
 
-  /** Whether a terminal displays the character without side effects. */
+  /** Returns whether a terminal displays the character without side effects. */
   public static boolean isPrintable(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,

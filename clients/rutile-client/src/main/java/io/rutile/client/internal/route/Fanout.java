@@ -21,9 +21,9 @@ import java.util.function.ToIntFunction;
  * Splits an operation on many keys into batches by region and size, and sends them in parallel. A
  * batch that has to be retried is split again, because its region may have changed. Immutable.
  *
- * @param keyOf an item's request key
- * @param bytesOf an item's share of a request
- * @param parallelism the most batches in flight
+ * @param keyOf returns an item's request key
+ * @param bytesOf returns an item's size in a request
+ * @param parallelism the maximum number of batches in flight
  * @param bounded whether the keys of one region may be split into several batches
  */
 public record Fanout<T>(
@@ -56,12 +56,15 @@ public record Fanout<T>(
     return of(router, ByteString::toByteArray, ByteString::size);
   }
 
-  /** One batch at a time, in key order. */
+  /** Returns a copy that sends one batch at a time, in key order. */
   public Fanout<T> sequential() {
     return new Fanout<>(router, keyOf, bytesOf, 1, bounded);
   }
 
-  /** One batch for each region, however large, so that a write is atomic within a region. */
+  /**
+   * Returns a copy that sends one batch per region, however large, so that a write is atomic within
+   * a region.
+   */
   public Fanout<T> wholeRegions() {
     return new Fanout<>(router, keyOf, bytesOf, parallelism, false);
   }

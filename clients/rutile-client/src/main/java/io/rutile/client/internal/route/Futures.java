@@ -43,7 +43,7 @@ public final class Futures {
     return step.get().thenCompose(done -> done ? completedFuture(null) : repeat(step));
   }
 
-  /** The exception that a future failed with, without the wrappers of dependent stages. */
+  /** Returns the exception that a future failed with, without the wrappers of dependent stages. */
   public static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
     boolean wrapper =

@@ -33,7 +33,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return v2(KeyspacePrefix.txn(id));
   }
 
-  /** For tools that pass request keys, whatever their keyspace. */
+  /** Returns a keyspace without a prefix, for tools that pass complete request keys. */
   public static Keyspace wholeCluster(APIVersion storage) {
     return storage == APIVersion.V2 ? new Keyspace(storage, Bytes.EMPTY, true) : TXN_V1;
   }
@@ -42,7 +42,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return new Keyspace(APIVersion.V2, prefix, true);
   }
 
-  /** The keyspace's ID; empty under API V1. */
+  /** Returns the keyspace's ID; empty under API V1. */
   public Optional<Integer> id() {
     return prefix.length == PREFIX_BYTES
         ? Optional.of(ByteBuffer.wrap(prefix).getInt() & 0xFFFFFF)
@@ -57,17 +57,19 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return keys.stream().sorted(Bytes.ORDER).map(key -> unsafeWrap(toRequest(key))).toList();
   }
 
-  /** An upper bound as a request key; an empty one becomes the end of the keyspace. */
+  /** Converts an upper bound to a request key. An empty bound becomes the end of the keyspace. */
   public byte[] endToRequest(byte[] end) {
     return end.length == 0 && prefix.length > 0 ? Bytes.prefixEnd(prefix) : toRequest(end);
   }
 
-  /** The user's key for a request key. */
+  /** Returns the user's key for a request key. */
   public byte[] fromResponse(ByteString key) {
     return key.substring(prefix.length).toByteArray();
   }
 
-  /** A key from a store's error as the user would recognize it, even if it lacks the prefix. */
+  /**
+   * Converts a key in a store's error to the user's key. The keyspace prefix is removed if present.
+   */
   public byte[] userKey(ByteString key) {
     return key.startsWith(unsafeWrap(prefix)) ? fromResponse(key) : key.toByteArray();
   }
@@ -77,12 +79,15 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return '"' + Escaped.of(userKey(key)) + '"';
   }
 
-  /** A request key in the form of region bounds, which is what PD looks up. */
+  /** Encodes a request key like a region bound, for lookups in PD. */
   public byte[] toRegion(byte[] requestKey) {
     return encodedBounds ? MemComparable.encode(requestKey) : requestKey;
   }
 
-  /** The first request key at or after a region bound, which need not be an encoded key. */
+  /**
+   * Returns the first request key at or after a region bound. The bound need not be a valid encoded
+   * key.
+   */
   byte[] boundToRequest(ByteString bound) {
     return encodedBounds ? MemComparable.ceiling(bound.toByteArray()) : bound.toByteArray();
   }

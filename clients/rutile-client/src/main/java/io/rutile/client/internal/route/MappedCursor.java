@@ -17,7 +17,10 @@ public final class MappedCursor implements Cursor {
   private final boolean keysOnly;
   private long remaining;
 
-  /** Stays set if the mapper throws, so that another attempt does not skip the page. */
+  /**
+   * The page being mapped. It stays set if the mapper throws, so that a retry does not skip the
+   * page.
+   */
   private Optional<List<Entry>> unmapped = Optional.empty();
 
   /**

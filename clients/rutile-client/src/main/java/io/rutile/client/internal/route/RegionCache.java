@@ -46,7 +46,7 @@ public final class RegionCache {
     this.keyspace = keyspace;
   }
 
-  /** The region that holds a request key. */
+  /** Returns the route to the region that contains a request key. */
   public CompletableFuture<Route> locate(byte[] key, Backoff backoff) {
     Route cached = cached(key);
     if (cached != null) {
@@ -62,7 +62,10 @@ public final class RegionCache {
     return floor != null && floor.getValue().contains(key) ? floor.getValue() : null;
   }
 
-  /** The region that holds the keys just below {@code end}, which is not empty. */
+  /**
+   * Returns the route to the region that contains the keys just below {@code end}, which must not
+   * be empty.
+   */
   CompletableFuture<Route> locateBefore(byte[] end, Backoff backoff) {
     Map.Entry<byte[], Route> lower = byStart.lowerEntry(end);
     if (lower != null && lower.getValue().reaches(end)) {
@@ -124,7 +127,7 @@ public final class RegionCache {
     return Optional.of(route);
   }
 
-  /** Also drops the regions that have been merged into the new one. */
+  /** Caches a route, and drops the regions that have been merged into its region. */
   private synchronized void insert(Route route) {
     if (!route.isEmpty()) {
       byStart.put(route.start(), route);
@@ -157,7 +160,8 @@ public final class RegionCache {
   }
 
   /**
-   * The route's leader could not be reached. Its store may have moved, or another peer may lead.
+   * Records that the route's leader is unreachable. Reloads the store's address, which may have
+   * changed, and tries the next peer, which may be the new leader.
    */
   public void unreachable(Route route) {
     unreachable(route.leader());

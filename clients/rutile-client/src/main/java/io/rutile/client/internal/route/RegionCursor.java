@@ -40,12 +40,12 @@ public final class RegionCursor implements Cursor {
   }
 
   /**
-   * A page's bounds as in scan requests: {@code from} is the upper one in a reverse scan.
+   * The bounds and limit of one scan request. In a reverse scan, {@code from} is the upper bound.
    *
-   * @param shared whether it may use the stream that all requests share
+   * @param shared whether the request may use the batch stream that all requests share
    */
   public record Page(ByteString from, ByteString to, int limit, boolean shared) {
-    /** How to send the request for this page. */
+    /** Returns the variant of the scan RPC to use for this page. */
     public <Q extends MessageLite, A> Rpc<Q, A> via(Rpc<Q, A> scan) {
       return shared ? scan : ResponseLimit.bounded(scan, limit);
     }
@@ -63,7 +63,7 @@ public final class RegionCursor implements Cursor {
   private final PageReader reader;
   private final boolean reverse;
 
-  /** What is left to read, as request keys. */
+  /** The range that remains to be read, as request keys. */
   private byte[] start;
 
   private byte[] end;
@@ -100,7 +100,10 @@ public final class RegionCursor implements Cursor {
     return reverse ? regions.locateBefore(end, backoff) : regions.locate(start, backoff);
   }
 
-  /** TiKV refuses bounds outside the region, so they are clamped. */
+  /**
+   * Reads one page from a region. The bounds are clamped, because TiKV rejects bounds outside the
+   * region.
+   */
   private CompletableFuture<Optional<List<Entry>>> read(Route route, Backoff backoff) {
     ByteString lower = unsafeWrap(route.contains(start) ? start : route.start());
     ByteString upper = unsafeWrap(Bytes.smallerEnd(end, route.end()));

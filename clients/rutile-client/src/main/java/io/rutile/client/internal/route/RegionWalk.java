@@ -33,14 +33,17 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
   /** PD's region map. */
   @FunctionalInterface
   public interface Regions {
-    /** At most {@code limit} regions of [start, end) in key order; an empty end is no bound. */
+    /**
+     * Returns up to {@code limit} regions of [start, end), in key order. An empty {@code end} means
+     * unbounded.
+     */
     List<RegionInfo> scan(byte[] start, byte[] end, int limit);
   }
 
   /**
-   * A region and its share of the walked range.
+   * A region and its intersection with the walked range.
    *
-   * @param end empty for no bound
+   * @param end the exclusive upper bound; empty if unbounded
    */
   public record Slice(Region region, Peer leader, ByteString start, ByteString end) {
     public Context context() {
@@ -48,7 +51,7 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
     }
   }
 
-  /** The work on one region. It must be idempotent. */
+  /** Processes one region. It must be idempotent. */
   @FunctionalInterface
   public interface Visitor {
     /** Returns the reason to retry the region, or empty on success. */
@@ -56,8 +59,8 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
   }
 
   /**
-   * @param end empty for no bound
-   * @return why the walk gave up; empty when the whole range is done
+   * Visits each region of [start, end). An empty {@code end} means unbounded. Returns the reason
+   * for giving up, or empty if the whole range was visited.
    */
   public Optional<String> run(byte[] start, byte[] end, Visitor visitor) {
     Deque<RegionInfo> page = new ArrayDeque<>();
@@ -124,7 +127,7 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
     return regionEnd.length == 0 || (end.length > 0 && Bytes.compare(regionEnd, end) >= 0);
   }
 
-  /** The regions that PD knows in a range. */
+  /** Returns the regions that PD knows in a range. */
   public List<Region> list(byte[] start, byte[] end) {
     List<Region> found = new ArrayList<>();
     for (byte[] from = start; ; ) {

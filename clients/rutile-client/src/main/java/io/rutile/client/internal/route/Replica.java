@@ -16,7 +16,7 @@ public enum Replica {
   STALE;
 
   /**
-   * The context of a first attempt.
+   * Returns the context of a first attempt.
    *
    * @param sequence a counter that spreads reads over the eligible peers
    */

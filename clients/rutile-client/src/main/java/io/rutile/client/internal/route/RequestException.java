@@ -15,7 +15,7 @@ public final class RequestException extends RutileException {
 
   /** What the caller can conclude. */
   public enum Kind {
-    /** Another transaction won. Nothing of this one is visible. */
+    /** The transaction conflicted with another one. None of its writes is visible. */
     CONFLICT(ErrorCategory.RETRY_LATER),
     DEADLOCK(ErrorCategory.RETRY_LATER),
     ALREADY_EXISTS(ErrorCategory.CALLER),
@@ -24,7 +24,7 @@ public final class RequestException extends RutileException {
     PERMISSION_DENIED(ErrorCategory.CALLER),
     /** The timestamp is below the GC safe point. */
     SNAPSHOT_TOO_OLD(ErrorCategory.CALLER),
-    /** Rows changed in a way that a watch cannot deliver. */
+    /** The data changed in a way that a watch cannot deliver. */
     MISSED_CHANGES(ErrorCategory.CALLER),
     /** No store served the request in time. It had no effect. */
     TIMEOUT(ErrorCategory.RETRY_LATER),
@@ -107,13 +107,13 @@ public final class RequestException extends RutileException {
     return new RequestException(definite, String.valueOf(getMessage()), getCause()).withKey(key);
   }
 
-  /** Names the user's key that caused the failure. */
+  /** Sets the user's key that caused the failure. */
   public RequestException withKey(byte @Nullable [] userKey) {
     key = userKey;
     return this;
   }
 
-  /** Adds the token of the commit that is in doubt. */
+  /** Sets the token of the undetermined commit. */
   public RequestException withToken(String commitToken) {
     token = commitToken;
     return this;
@@ -131,7 +131,7 @@ public final class RequestException extends RutileException {
     return error.startsWith(DENIED);
   }
 
-  /** Whether a future's failure is of one of these kinds. */
+  /** Returns whether a future's failure is of one of these kinds. */
   public static boolean is(Throwable failure, Kind... kinds) {
     return Futures.unwrap(failure) instanceof RequestException known
         && List.of(kinds).contains(known.kind);

@@ -26,7 +26,7 @@ public final class ResponseLimit {
 
   private ResponseLimit() {}
 
-  /** How to send a request for the values of {@code keys} keys. */
+  /** Returns the variant of {@code rpc} to use for a request that reads {@code keys} keys. */
   public static <Q extends MessageLite, A> Rpc<Q, A> forBatch(
       Rpc<Q, A> rpc, int keys, Backoff backoff) {
     return isShort(keys, backoff) ? rpc : bounded(rpc, keys);
@@ -36,12 +36,15 @@ public final class ResponseLimit {
     return entries <= SHORT_READ_ENTRIES && !backoff.retrying();
   }
 
-  /** A single entry cannot be split, so it may have any size. */
+  /**
+   * Returns {@code rpc} as a unary call with a response limit. A single entry cannot be split, so
+   * its size is not limited.
+   */
   static <Q extends MessageLite, A> Rpc<Q, A> bounded(Rpc<Q, A> rpc, int entries) {
     return rpc.unary(entries == 1 ? Integer.MAX_VALUE : RESPONSE_BYTES_MAX);
   }
 
-  /** Makes a step of {@code fanout} split a batch whose response is too large. */
+  /** Wraps a step so that a batch whose response is too large is split and resent. */
   public static <T> Fanout.Step<T> splitting(Fanout<T> fanout, Fanout.Step<T> step) {
     return (route, batch, backoff) ->
         step.send(route, batch, backoff)
@@ -50,7 +53,8 @@ public final class ResponseLimit {
                 return failedFuture(failure);
               }
               List<List<T>> smaller = Lists.partition(batch, shrink(batch.size()));
-              // The parts count as retries, so even short ones are not sent on the shared stream.
+              // The smaller batches count as retries, so even short ones are not sent on the shared
+              // stream.
               return backoff
                   .redirect("the response is too large")
                   .thenCompose(due ->
@@ -65,8 +69,8 @@ public final class ResponseLimit {
   }
 
   /**
-   * Whether a store, a gateway or this client rejected a response as too large. A lock request may
-   * still have taken effect, in which case its failure is UNDETERMINED.
+   * Returns whether a store, a gateway or this client rejected a response as too large. A lock
+   * request may still have taken effect, in which case its failure is UNDETERMINED.
    */
   static boolean isExceeded(Throwable failure) {
     String message = String.valueOf(Futures.unwrap(failure).getMessage());

@@ -54,17 +54,17 @@ public final class Route {
     return context.getPeer();
   }
 
-  /** The first request key of the region. */
+  /** Returns the first request key of the region. */
   public byte[] start() {
     return start;
   }
 
-  /** The request key after the region; empty for the last region. */
+  /** Returns the request key after the region; empty for the last region. */
   public byte[] end() {
     return end;
   }
 
-  /** The context of a request for the leader. */
+  /** Returns the context of a request for the leader. */
   public Context context() {
     return context;
   }
@@ -73,13 +73,14 @@ public final class Route {
     return Bytes.inRange(requestKey, start, end);
   }
 
-  /** Whether the region extends to an upper bound. An empty bound means infinity. */
+  /** Returns whether the region extends to an upper bound. An empty bound means infinity. */
   public boolean reaches(byte[] bound) {
     return end.length == 0 || (bound.length > 0 && Bytes.compare(end, bound) >= 0);
   }
 
   /**
-   * Whether the region holds no keys, which happens if both bounds fall between two encoded keys.
+   * Returns whether the region holds no keys, which happens if both bounds fall between two encoded
+   * keys.
    */
   boolean isEmpty() {
     return !meta.getEndKey().isEmpty() && Bytes.compare(start, end) >= 0;
@@ -105,7 +106,9 @@ public final class Route {
     return withPeer(leader(), misses + 1);
   }
 
-  /** Whether as many attempts have failed as there are peers, so that it is time to ask PD. */
+  /**
+   * Returns whether as many attempts have failed as there are peers, so that it is time to ask PD.
+   */
   boolean isExhausted() {
     return misses >= meta.getPeersCount();
   }

@@ -41,7 +41,7 @@ public final class Router {
     this.replicaReads = base.replicaReads;
   }
 
-  /** A router for reads that shares this one's cache. */
+  /** Returns a router for reads that shares this one's cache. */
   public Router readingFrom(Replica first) {
     return first == replica ? this : new Router(this, first);
   }
@@ -70,10 +70,10 @@ public final class Router {
   }
 
   /**
-   * Sends a request to one region, once.
+   * Makes one attempt to send a request to a region.
    *
-   * @return empty if the caller should look up its keys and try again; the cache has then been
-   *     corrected and the pause is over
+   * @return empty if the caller should look up its keys and retry; by then the cache has been
+   *     updated and the backoff has elapsed
    */
   public <Q extends MessageLite, A> CompletableFuture<Optional<A>> attempt(
       Route route, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
@@ -84,7 +84,7 @@ public final class Router {
     return new Attempt<>(this, route, context, rpc, backoff).run(request);
   }
 
-  /** Corrects the cache after the route's leader has refused; completes when a retry is due. */
+  /** Updates the cache after a region error. Completes when a retry is due. */
   public CompletableFuture<Void> onRegionError(Route route, Error error, Backoff backoff) {
     String reason = "region " + route.meta().getId() + ": " + error.getMessage();
     if (RequestException.isDenial(error.getMessage())) {
@@ -108,7 +108,7 @@ public final class Router {
     return backoff.pause(reason);
   }
 
-  /** Whether the same peer will serve the request later. */
+  /** Returns whether the same peer will serve the request later. */
   private static boolean isTemporary(Error error) {
     return error.hasServerIsBusy()
         || error.hasStaleCommand()
@@ -119,8 +119,8 @@ public final class Router {
   }
 
   /**
-   * If the peer reports an unreachable leader, it will soon learn the new one, so the retry goes to
-   * the same peer.
+   * Handles NotLeader. A peer that reports an unreachable leader will soon learn the new one, so in
+   * that case the retry goes to the same peer.
    */
   private CompletableFuture<Void> onNotLeader(
       Route route, NotLeader refusal, String reason, Backoff backoff) {

@@ -3,9 +3,9 @@ package io.rutile.client.internal.route;
 import io.rutile.base.bytes.Bytes;
 
 /**
- * What a scan reads: the user's keys in [start, end), whatever its direction.
+ * The parameters of a scan. It reads the user's keys in [start, end), in either direction.
  *
- * @param end empty for no bound
+ * @param end the exclusive upper bound; empty if unbounded
  */
 public record ScanSpec(byte[] start, byte[] end, boolean reverse, boolean keysOnly, long limit) {
   public boolean isEmpty() {

@@ -2,7 +2,7 @@ package io.rutile.client.internal.route;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** Encodes text without loss. */
+/** UTF-8 encoding that rejects malformed strings instead of replacing characters. */
 public final class StrictUtf8 {
   private StrictUtf8() {}
 

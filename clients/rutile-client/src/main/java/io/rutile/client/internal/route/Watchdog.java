@@ -22,10 +22,10 @@ public final class Watchdog {
   /** Shared by all clients in the JVM. Its thread ends when they are idle. */
   private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
-  /** Something to poll on the timer thread. It must not block. */
+  /** A task that is polled on the timer thread. It must not block. */
   @FunctionalInterface
   public interface Task {
-    /** Returns whether the task is over. */
+    /** Returns whether the task is finished. */
     boolean poll(long nowNanos);
   }
 

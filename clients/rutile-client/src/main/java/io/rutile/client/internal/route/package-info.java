@@ -1,7 +1,7 @@
 /**
- * Gets a request to the right replica: the region cache, retries with backoff, and the splitting of
- * batches and scans by region. Nothing here blocks, except {@code Futures.await}. Futures complete
- * on an event loop or the timer thread, and fail with {@code RequestException}.
+ * Routes a request to the right replica: the region cache, retries with backoff, and the splitting
+ * of batches and scans by region. Nothing here blocks, except {@code Futures.await}. Futures
+ * complete on an event loop or the timer thread, and fail with {@code RequestException}.
  */
 @NullMarked
 package io.rutile.client.internal.route;

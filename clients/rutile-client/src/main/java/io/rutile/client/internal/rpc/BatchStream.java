@@ -29,13 +29,16 @@ import org.jspecify.annotations.Nullable;
  * writes to the gRPC call.
  */
 final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
-  /** A message is closed once it has this many bytes. */
+  /** No more commands are added to a message once it has this many bytes. */
   private static final int MESSAGE_BYTES = 256 << 10;
 
   private final ClientCall<BatchCommandsRequest, BatchCommandsResponse> call;
   private final Executor sender;
 
-  /** In order of arrival. Both maps are bounded by the callers' deadlines. */
+  /**
+   * The unsent commands, in arrival order. This map and {@code inFlight} are bounded by the
+   * callers' deadlines.
+   */
   private final Map<Long, Command<?>> queued = new LinkedHashMap<>();
 
   private final Map<Long, Command<?>> inFlight = new HashMap<>();
@@ -102,7 +105,10 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     return command;
   }
 
-  /** While the stream is not ready, {@code flushScheduled} stays set and onReady resumes. */
+  /**
+   * Sends the queued commands. If the stream is not ready, {@code flushScheduled} stays set and
+   * {@link #onReady} resumes sending.
+   */
   private void flush() {
     while (call.isReady()) {
       BatchCommandsRequest message = nextMessage();
@@ -173,8 +179,9 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   }
 
   /**
-   * The commands fail permanently only if the store rejected the stream before answering any
-   * command, since a new stream would be rejected too. Otherwise they may be resent.
+   * Returns the status with which pending commands fail. The failure is permanent only if the store
+   * rejected the stream before answering any command, since a new stream would be rejected too.
+   * Otherwise the commands may be resent.
    */
   private Status failureOfCommands(Status status) {
     Status.Code code = status.getCode();

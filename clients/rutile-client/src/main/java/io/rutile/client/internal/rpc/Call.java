@@ -11,7 +11,10 @@ public abstract class Call<A> extends CompletableFuture<A> {
   private volatile boolean sent;
   private volatile boolean cutOff;
 
-  /** Whether the request was handed to a connection. If a failed call was not, it had no effect. */
+  /**
+   * Returns whether the request was handed to a connection. If a failed call was not, it had no
+   * effect.
+   */
   public final boolean sent() {
     return sent;
   }
@@ -21,8 +24,8 @@ public abstract class Call<A> extends CompletableFuture<A> {
   }
 
   /**
-   * Whether the request was in flight on a stream that ended. It may then have taken effect even if
-   * its status is a denial, which can end a stream at any time.
+   * Returns whether the request was in flight on a stream that ended. It may then have taken effect
+   * even if its status is a denial, which can end a stream at any time.
    */
   public final boolean wasCutOff() {
     return cutOff;

@@ -59,9 +59,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An RPC that is addressed to a region.
  *
- * @param regionErrorField reads a response's region error, the default instance if it is not set
- * @param slot null if {@code BatchCommands} cannot carry this RPC
- * @param responseBytesMax a unary call with a larger response fails with OUT_OF_RANGE
+ * @param regionErrorField returns a response's region error, or the default instance if it has none
+ * @param slot the mapping to {@code BatchCommands}; null if this RPC cannot be batched
+ * @param responseBytesMax the response size above which a unary call fails with OUT_OF_RANGE
  */
 public record Rpc<Q extends MessageLite, A>(
     MethodDescriptor<Q, A> method,
@@ -69,7 +69,7 @@ public record Rpc<Q extends MessageLite, A>(
     @Nullable Slot<Q, A> slot,
     Resend resend,
     int responseBytesMax) {
-  /** How gRPC, and so a gateway, describes a message above the receiver's limit. */
+  /** The error text with which gRPC, and therefore a gateway, rejects an oversized message. */
   public static final String MESSAGE_TOO_LARGE = "gRPC message exceeds maximum size";
 
   public Rpc(
@@ -90,7 +90,7 @@ public record Rpc<Q extends MessageLite, A>(
     NEVER
   }
 
-  /** Where the request and the response go in the messages of {@code BatchCommands}. */
+  /** Wraps a request in a {@code BatchCommands} item, and unwraps its response. */
   public record Slot<Q, A>(
       BiFunction<Request.Builder, Q, Request.Builder> request, Function<Response, A> response) {}
 
@@ -235,7 +235,7 @@ public record Rpc<Q extends MessageLite, A>(
           new Slot<>(Request.Builder::setResolveLock, Response::getResolveLock),
           Resend.SAFE);
 
-  /** This RPC, but never resent. */
+  /** Returns this RPC, but never resent. */
   public Rpc<Q, A> atMostOnce() {
     return new Rpc<>(method, regionErrorField, slot, Resend.NEVER, responseBytesMax);
   }

@@ -12,6 +12,6 @@ public interface Transport {
     return send(new ServerTarget(0, 0, address), rpc, request);
   }
 
-  /** Keeps further requests off any stream that is open to the store. */
+  /** Stops sending new requests on the currently open stream to the store, if there is one. */
   default void retireStream(ServerTarget store) {}
 }

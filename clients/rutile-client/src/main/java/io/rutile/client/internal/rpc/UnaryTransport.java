@@ -40,7 +40,8 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
     }
 
     /**
-     * gRPC has its own size limit, but it logs a line for each frame that arrives beyond the limit.
+     * Enforces the response size limit. gRPC's own limit is not used, because it logs a line for
+     * each frame that arrives beyond the limit.
      */
     private void onResponseBytes(long bytes) {
       responseBytes += bytes;

@@ -28,7 +28,7 @@ public final class JsonLines {
 
   private JsonLines() {}
 
-  /** The line, with its line feed. */
+  /** Formats an entry as a line, including the line feed. */
   public static byte[] format(byte[] key, byte[] value) {
     StringBuilder line = new StringBuilder(key.length + value.length + SHAPE.length());
     appendField(line.append('{'), "key", key);
@@ -45,7 +45,10 @@ public final class JsonLines {
     line.append('"');
   }
 
-  /** Returns false at the first character that is not printable. */
+  /**
+   * Appends text with JSON escapes. Stops and returns false at the first character that is not
+   * printable.
+   */
   private static boolean appendText(StringBuilder line, String text) {
     int copied = 0;
     for (int i = 0; i < text.length(); ) {

@@ -37,7 +37,7 @@ public final class LineReader {
   private boolean afterCarriageReturn;
   private long lines;
 
-  /** Does not close {@code input}. */
+  /** Creates a reader. The caller remains responsible for closing {@code input}. */
   public LineReader(InputStream input) throws IOException {
     PushbackInputStream peekable = new PushbackInputStream(input, 2);
     byte[] first = peekable.readNBytes(2);
@@ -51,18 +51,21 @@ public final class LineReader {
     unitBytes = charset.equals(UTF_8) ? 1 : 2;
   }
 
-  /** How many lines {@link #next} has returned. */
+  /** Returns how many lines {@link #next} has returned. */
   public long lines() {
     return lines;
   }
 
-  /** A checksum of the lines returned so far, independent of their encoding and line endings. */
+  /**
+   * Returns a checksum of the lines returned so far, independent of their encoding and line
+   * endings.
+   */
   public long checksum() {
     return checksum.getValue();
   }
 
   /**
-   * The next line, or null at the end.
+   * Returns the next line, or null at the end.
    *
    * @throws IllegalArgumentException if it is too long or malformed
    */
@@ -75,7 +78,7 @@ public final class LineReader {
     if (line.indexOf('\uFFFD') >= 0) {
       checkEncoding(bytes);
     }
-    // Concatenated files have a mark on later lines too.
+    // Concatenated files have a byte order mark on later lines too.
     line = line.startsWith(BYTE_ORDER_MARK) ? line.substring(1) : line;
     checksum.update(line.getBytes(UTF_8));
     checksum.update('\n');
@@ -115,12 +118,15 @@ public final class LineReader {
         return line.toByteArray();
       }
     }
-    line.write(buffer, position, limit - position); // half of a code unit
+    line.write(
+        buffer,
+        position,
+        limit - position); // An incomplete UTF-16 code unit may remain at the end of the input.
     position = limit;
     return line.size() == 0 ? null : line.toByteArray();
   }
 
-  /** Returns whether there is another code unit. */
+  /** Refills the buffer if needed. Returns whether another code unit is available. */
   private boolean fill() throws IOException {
     while (limit - position < unitBytes) {
       limit -= position;

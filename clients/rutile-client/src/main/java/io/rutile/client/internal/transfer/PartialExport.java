@@ -51,13 +51,18 @@ public final class PartialExport implements Closeable {
     }
   }
 
-  /** Keeps the export as private as the file that it will replace, if there is one. */
+  /**
+   * Copies the permissions of the file that the export will replace, if there is one, so that a
+   * private file stays private.
+   */
   public void inheritPermissions(Path target) throws IOException {
     PosixFileAttributeView own = Files.getFileAttributeView(path, PosixFileAttributeView.class);
     if (own == null || !Files.exists(target)) {
       return;
     }
-    Set<PosixFilePermission> wanted = EnumSet.of(OWNER_READ, OWNER_WRITE); // needed to resume
+    Set<PosixFilePermission> wanted =
+        EnumSet.of(
+            OWNER_READ, OWNER_WRITE); // The owner needs read and write access to resume the export.
     wanted.addAll(Files.getPosixFilePermissions(target));
     // A file system that gives all files one mode may refuse to set it.
     if (!wanted.equals(own.readAttributes().permissions())) {
@@ -65,7 +70,10 @@ public final class PartialExport implements Closeable {
     }
   }
 
-  /** Cuts the file off before its first line that is torn or corrupt. */
+  /**
+   * Truncates the file before its first torn or corrupt line, and returns a summary of the
+   * remaining lines.
+   */
   public Kept recover() throws IOException {
     LineReader lines = new LineReader(Channels.newInputStream(channel));
     long fileBytes = channel.size();

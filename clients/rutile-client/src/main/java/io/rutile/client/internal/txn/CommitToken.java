@@ -68,7 +68,7 @@ record CommitToken(long clusterId, int keyspaceId, long startTs, ByteString prim
     return Base64.getUrlEncoder().withoutPadding().encodeToString(out.array());
   }
 
-  /** Covers everything except the last four bytes. */
+  /** Returns the CRC-32C of all but the last four bytes. */
   private static int checksum(byte[] bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, bytes.length - Integer.BYTES);

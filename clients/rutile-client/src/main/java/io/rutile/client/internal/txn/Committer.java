@@ -47,7 +47,9 @@ import org.slf4j.LoggerFactory;
 final class Committer {
   private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
-  /** Locks that a rollback misses expire anyway, so it is not retried for long. */
+  /**
+   * The timeout of a rollback. It is short, because locks that the rollback misses expire anyway.
+   */
   private static final Duration ROLLBACK_TIMEOUT = Duration.ofSeconds(2);
 
   private final TxnContext txn;
@@ -56,7 +58,7 @@ final class Committer {
   private final LongFunction<CompletableFuture<?>> validation;
   private final Consumer<CompletableFuture<?>> background;
 
-  /** The commit of the primary key went unanswered. */
+  /** Whether the request to commit the primary key went unanswered. */
   private boolean primaryInDoubt;
 
   /** The least commit ts that the locks are known to accept. */
@@ -133,7 +135,7 @@ final class Committer {
         });
   }
 
-  /** Thread-safe. */
+  /** Returns the token that identifies this commit. Thread-safe. */
   CommitToken token() {
     return CommitToken.of(txn.router(), txn.startTs(), prewriter.primary());
   }
@@ -183,7 +185,10 @@ final class Committer {
         .whenComplete((commitTs, failure) -> primaryInDoubt = backoff.undetermined());
   }
 
-  /** Yields empty if a reader has pushed min_commit_ts above the commit ts that was tried. */
+  /**
+   * Commits the primary key at a new timestamp. Yields empty if a reader has pushed min_commit_ts
+   * above that timestamp.
+   */
   private CompletableFuture<Optional<Long>> commitPrimary(Backoff backoff) {
     return txn.cluster()
         .timestampFrom(minCommitTs, backoff)
@@ -227,7 +232,10 @@ final class Committer {
         .build();
   }
 
-  /** Best effort: the transaction is committed, and readers resolve any lock that is left. */
+  /**
+   * Commits the secondary keys, on a best-effort basis: the transaction is already committed, and
+   * readers resolve any remaining lock.
+   */
   private CompletableFuture<Void> commitSecondaries(long commitTs) {
     boolean async = prewriter.asyncCommitTs() != 0;
     CompletableFuture<Void> committed =

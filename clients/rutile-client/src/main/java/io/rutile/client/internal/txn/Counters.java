@@ -15,13 +15,13 @@ import java.util.TreeMap;
 final class Counters {
   private Counters() {}
 
-  /** An absent value counts as 0. */
+  /** Returns the counter's value plus {@code delta}. An absent value counts as 0. */
   static byte[] plus(byte[] key, Optional<byte[]> value, long delta) {
     long base = value.map(bytes -> decode(key, bytes)).orElse(0L);
     return ByteBuffer.allocate(Long.BYTES).putLong(sum(key, base, delta)).array();
   }
 
-  /** The stored entries with the increments applied, in key order. */
+  /** Returns the stored entries with the increments applied, in key order. */
   static List<Entry> plus(List<Entry> stored, Map<byte[], Long> increments) {
     Map<byte[], byte[]> values = new TreeMap<>(Bytes.ORDER);
     stored.forEach(entry -> values.put(entry.key(), entry.value()));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 record GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, long youngUntilNanos) {
   static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Passes on the result of a read unless garbage collection may have affected it. */
+  /** Returns the result of a read, or fails if GC may have affected it. */
   <T> CompletableFuture<T> verify(T result, Duration timeout) {
     if (safePoint == null || router.cluster().clock().monotonicNanos() - youngUntilNanos < 0) {
       return completedFuture(result);

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 final class Heartbeat implements Watchdog.Task {
   private static final int BEATS_PER_TTL = 3;
 
-  /** A transaction that the application has leaked must not hold its locks forever. */
+  /**
+   * Heartbeats stop after this long, so that a transaction that the application has leaked does not
+   * hold its locks forever.
+   */
   private static final long LIFETIME_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final TxnContext txn;
@@ -38,9 +41,9 @@ final class Heartbeat implements Watchdog.Task {
   }
 
   /**
-   * Does nothing if it has been started before.
+   * Starts sending heartbeats, unless they have been started before.
    *
-   * @param lockedNanos when the TTL of the primary lock was chosen
+   * @param lockedNanos the monotonic time at which the TTL of the primary lock was chosen
    */
   synchronized void start(ByteString primaryKey, long lockedNanos) {
     if (primary == null && txn.settings().heartbeats()) {
@@ -68,8 +71,8 @@ final class Heartbeat implements Watchdog.Task {
   }
 
   /**
-   * The result is ignored: the lock may not be written yet, and if it was lost, the commit reports
-   * that.
+   * Sends one heartbeat. Its result is ignored: the lock may not be written yet, and if it was
+   * lost, the commit reports that.
    */
   private CompletableFuture<?> send(ByteString key) {
     Duration timeout = Collections.max(List.of(txn.settings().lockTtl(), txn.settings().timeout()));

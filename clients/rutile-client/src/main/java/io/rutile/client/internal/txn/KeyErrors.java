@@ -37,7 +37,7 @@ final class KeyErrors {
     }
   }
 
-  /** The errors in the response to a batch get or a scan. */
+  /** Returns the errors in the response to a batch get or a scan. */
   static List<KeyError> ofRead(KeyError ofResponse, List<KvPair> pairs) {
     List<KeyError> errors = new ArrayList<>();
     if (isSet(ofResponse)) {
@@ -51,7 +51,7 @@ final class KeyErrors {
     return errors;
   }
 
-  /** The locks that the errors report; throws if any error is about something else. */
+  /** Returns the locks that the errors report; throws if any error is about something else. */
   static List<LockInfo> locksOf(List<KeyError> errors, Keyspace keyspace) {
     List<LockInfo> locks = new ArrayList<>();
     for (KeyError error : errors) {
@@ -72,7 +72,7 @@ final class KeyErrors {
         + lock.getLockVersion();
   }
 
-  /** The key that another transaction holds or has just written, if that is the error. */
+  /** Returns the key that another transaction holds or has just written, if that is the error. */
   static Optional<ByteString> contendedKey(KeyError error) {
     if (error.hasLocked()) {
       return Optional.of(error.getLocked().getKey());
@@ -89,7 +89,7 @@ final class KeyErrors {
         .withKey(keyspace.userKey(key));
   }
 
-  /** Whether another transaction has considered this one expired and rolled it back. */
+  /** Returns whether another transaction has considered this one expired and rolled it back. */
   static boolean isRolledBack(KeyError error) {
     return error.hasTxnLockNotFound()
         || error.getConflict().getReason() == WriteConflict.Reason.SelfRolledBack
@@ -147,8 +147,8 @@ final class KeyErrors {
   }
 
   /**
-   * The store limits the size of the encoded key. Encoding turns every 8 bytes into 9 and adds a
-   * final group.
+   * Creates an error that gives the size limit in terms of user keys. The store limits the size of
+   * the encoded key; encoding turns every 8 bytes into 9 and adds a final group.
    */
   private static RequestException keyTooLarge(int limit, Keyspace keyspace) {
     int longest = limit / 9 * 8 - 1 - keyspace.prefix().length;
@@ -161,12 +161,16 @@ final class KeyErrors {
             + " bytes");
   }
 
-  /** Whether a prewrite did not find the pessimistic lock that the transaction had taken. */
+  /**
+   * Returns whether a prewrite did not find the pessimistic lock that the transaction had taken.
+   */
   static boolean isLockLost(KeyError error) {
     return error.getAbort().contains("PessimisticLockNotFound");
   }
 
-  /** Whether a prewrite found another pessimistic lock in place of the transaction's own. */
+  /**
+   * Returns whether a prewrite found another pessimistic lock in place of the transaction's own.
+   */
   static boolean isLockTaken(KeyError error) {
     return error.getAbort().contains("TsMismatch");
   }

@@ -16,7 +16,7 @@ final class LockBypass {
 
   private final long readTs;
 
-  /** By start ts, oldest entry first: whether the read sees the transaction's writes. */
+  /** Whether the read sees each transaction's writes, keyed by start ts, in insertion order. */
   private final Map<Long, Boolean> visible = new LinkedHashMap<>();
 
   LockBypass(long readTs) {
@@ -27,12 +27,12 @@ final class LockBypass {
     return readTs;
   }
 
-  /** The transaction has ended; {@code commitTs} is 0 for a rollback. */
+  /** Records that a transaction has ended. {@code commitTs} is 0 for a rollback. */
   void onEnded(long startTs, long commitTs) {
     add(startTs, commitTs != 0 && Long.compareUnsigned(commitTs, readTs) <= 0);
   }
 
-  /** The transaction is alive, but can only commit after the read's timestamp. */
+  /** Records that a transaction is alive, but can only commit after the read's timestamp. */
   void onPushed(long startTs) {
     add(startTs, false);
   }
@@ -48,7 +48,7 @@ final class LockBypass {
     return visible.containsKey(startTs);
   }
 
-  /** The start timestamps of the transactions whose locks the read can ignore. */
+  /** Returns the start timestamps of the transactions whose locks the read can ignore. */
   synchronized List<Long> ignorable() {
     return visible.entrySet().stream().filter(e -> !e.getValue()).map(Map.Entry::getKey).toList();
   }

@@ -23,7 +23,10 @@ import java.util.function.Supplier;
  * lock may wait here. Thread-safe.
  */
 final class LockQueues {
-  /** Large enough that the store always has a waiter ready when the lock is released. */
+  /**
+   * The maximum number of waiters per key at the store. It is large enough that the store always
+   * has a waiter ready when the lock is released.
+   */
   private static final int ADMITTED_MAX = 4;
 
   private static final class KeyQueue {
@@ -45,7 +48,9 @@ final class LockQueues {
     this.onWait = onWait;
   }
 
-  /** Runs {@code lock} once the caller is admitted. Its place is free again when that completes. */
+  /**
+   * Runs {@code lock} once the caller is admitted, and frees the caller's slot when it completes.
+   */
   CompletableFuture<Void> admit(
       ByteString key, Backoff backoff, Supplier<CompletableFuture<Void>> lock) {
     CompletableFuture<Void> admission = enter(key);

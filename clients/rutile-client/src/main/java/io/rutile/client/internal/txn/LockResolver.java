@@ -31,7 +31,10 @@ public final class LockResolver {
   private final Router router;
   private final StatusCheck statusCheck;
 
-  /** Commit ts by start ts of this client's transactions whose secondary keys are still locked. */
+  /**
+   * Maps start ts to commit ts for this client's committed transactions whose secondary keys are
+   * still locked.
+   */
   private final Map<Long, Long> committing = new ConcurrentHashMap<>();
 
   public LockResolver(Router router) {
@@ -49,8 +52,8 @@ public final class LockResolver {
   }
 
   /**
-   * Completes when a read that failed with these errors should be sent again. It fails for an error
-   * that is not a lock.
+   * Resolves the locks that blocked a read, and completes when the read should be retried. Fails if
+   * any error is not a lock.
    */
   CompletableFuture<Void> clearForRead(List<KeyError> errors, LockBypass bypass, Backoff backoff) {
     return resolve(KeyErrors.locksOf(errors, router.keyspace()), bypass, backoff)
@@ -75,7 +78,7 @@ public final class LockResolver {
     return resolve(KeyErrors.locksOf(errors, router.keyspace()), new LockBypass(0), backoff);
   }
 
-  /** Pauses unless there are no locks. */
+  /** Backs off if there are live locks; otherwise completes immediately. */
   CompletableFuture<Void> waitFor(List<LockInfo> alive, Backoff backoff) {
     return alive.isEmpty()
         ? completedFuture(null)
@@ -170,7 +173,7 @@ public final class LockResolver {
         });
   }
 
-  /** Commits the locks of one owner at {@code commitTs}, or rolls them back for 0. */
+  /** Commits the locks of one owner at {@code commitTs}, or rolls them back if it is 0. */
   private CompletableFuture<Void> finish(List<LockInfo> locks, long commitTs, Backoff backoff) {
     LockInfo first = locks.get(0);
     List<ByteString> keys =

@@ -52,7 +52,10 @@ record Outcomes(Router router, @Nullable SafePoint safePoint) {
                 : router.cluster().timestampFrom(commitTs - 1, backoff).thenApply(now -> commitTs));
   }
 
-  /** A caller without write access may not abort a transaction, and waits for it to expire. */
+  /**
+   * Aborts the transaction unless it has committed, and yields its commit ts or 0. A caller without
+   * write access cannot abort it, and waits for it to expire.
+   */
   private CompletableFuture<Long> decide(CommitToken token, Backoff backoff) {
     LockInfo lock =
         LockInfo.newBuilder()
@@ -71,8 +74,8 @@ record Outcomes(Router router, @Nullable SafePoint safePoint) {
   }
 
   /**
-   * Below the safe point, a commit record still proves a commit, but a missing record does not
-   * prove a rollback.
+   * Looks up the commit ts of a transaction below the safe point. A commit record there still
+   * proves a commit, but a missing record does not prove a rollback.
    */
   private CompletableFuture<Long> findCommitRecord(
       CommitToken token, Throwable tooOld, Backoff backoff) {

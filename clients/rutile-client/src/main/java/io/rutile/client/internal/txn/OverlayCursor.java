@@ -33,7 +33,9 @@ final class OverlayCursor implements Cursor {
 
   private long remaining;
 
-  /** Stays set if merging throws, so that another attempt does not skip the page. */
+  /**
+   * The page being merged. It stays set if merging throws, so that a retry does not skip the page.
+   */
   private Optional<List<Entry>> unmerged = Optional.empty();
 
   private OverlayCursor(
@@ -91,7 +93,10 @@ final class OverlayCursor implements Cursor {
         });
   }
 
-  /** Takes the writes up to the page's last key, or all that are left after the last page. */
+  /**
+   * Merges a page with the buffered writes up to its last key, or with all remaining writes if the
+   * page is empty.
+   */
   private List<Entry> merge(List<Entry> page) {
     NavigableMap<byte[], Optional<byte[]>> covered =
         page.isEmpty() ? own : own.headMap(page.get(page.size() - 1).key(), true);

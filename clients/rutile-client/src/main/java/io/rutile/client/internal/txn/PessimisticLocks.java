@@ -81,17 +81,17 @@ final class PessimisticLocks {
     return result;
   }
 
-  /** The latest committed value of each locked key. */
+  /** Returns the latest committed value of each locked key. */
   Map<ByteString, Optional<ByteString>> held() {
     return held;
   }
 
-  /** The for_update_ts of a key's lock; null if it is not held. */
+  /** Returns the for_update_ts of a key's lock; null if it is not held. */
   @Nullable Long lockedAt(ByteString key) {
     return lockedAt.get(key);
   }
 
-  /** Whether a lock request went unanswered, and so may still arrive. */
+  /** Returns whether a lock request went unanswered, and so may still reach the store. */
   boolean mayLockLate() {
     return mayLockLate;
   }
@@ -100,12 +100,15 @@ final class PessimisticLocks {
     return primary;
   }
 
-  /** 0 if no key is locked. */
+  /** Returns the transaction's for_update_ts, or 0 if no key is locked. */
   long forUpdateTs() {
     return held.isEmpty() ? 0 : forUpdateTs;
   }
 
-  /** Locks keys in key order, so that two calls cannot deadlock. Part of an enqueued operation. */
+  /**
+   * Locks keys in key order, so that two calls cannot deadlock. Call only from an operation passed
+   * to {@link #enqueue}.
+   */
   CompletableFuture<Void> acquire(Collection<ByteString> keys) {
     List<ByteString> missing =
         keys.stream().filter(key -> !held.containsKey(key)).distinct().sorted(ORDER).toList();
@@ -241,20 +244,26 @@ final class PessimisticLocks {
   }
 
   /**
-   * Releases locks that may have been granted without a response. Part of an enqueued operation.
+   * Releases locks that may have been granted without a response. Call only from an operation
+   * passed to {@link #enqueue}.
    */
   CompletableFuture<Void> releaseUnconfirmed() {
     maybeHeld.removeAll(held.keySet());
     return maybeHeld.isEmpty() ? completedFuture(null) : release(maybeHeld, txn.backoff());
   }
 
-  /** Releases all locks, confirmed or not. Part of an enqueued operation. */
+  /**
+   * Releases all locks, confirmed or not. Call only from an operation passed to {@link #enqueue}.
+   */
   CompletableFuture<Void> releaseAll(Backoff backoff) {
     maybeHeld.addAll(held.keySet());
     return release(maybeHeld, backoff);
   }
 
-  /** A lock that was granted without a response can have any for_update_ts. */
+  /**
+   * Releases the locks regardless of their for_update_ts, which is unknown for a lock that was
+   * granted without a response.
+   */
   private CompletableFuture<Void> release(Set<ByteString> keys, Backoff backoff) {
     return txn.resolver()
         .releasePessimistic(

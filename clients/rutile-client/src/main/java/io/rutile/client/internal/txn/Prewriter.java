@@ -111,32 +111,36 @@ final class Prewriter {
     return mutations.stream().map(Mutation::getKey).toList();
   }
 
-  /** The commit ts if a single request has committed everything; otherwise 0. */
+  /** Returns the commit ts if a single request has committed everything; otherwise 0. */
   synchronized long onePcCommitTs() {
     return onePcCommitTs;
   }
 
-  /** The commit ts if the successful prewrites have committed the transaction; otherwise 0. */
+  /**
+   * Returns the commit ts if the successful prewrites have committed the transaction; otherwise 0.
+   */
   synchronized long asyncCommitTs() {
     return async ? minCommitTs : 0;
   }
 
-  /** The least commit ts that all locks accept in 2PC, unless a reader pushes the primary. */
+  /**
+   * Returns the least commit ts that all locks accept in 2PC, unless a reader pushes the primary.
+   */
   synchronized long twoPcMinCommitTs() {
     return Math.max(minCommitTs, fallbackTs);
   }
 
-  /** Whether a prewrite that could commit the transaction went unanswered. */
+  /** Returns whether a prewrite that could commit the transaction went unanswered. */
   synchronized boolean inDoubt() {
     return inDoubt;
   }
 
-  /** Whether a 1PC request went unanswered. */
+  /** Returns whether a 1PC request went unanswered. */
   synchronized boolean onePcInDoubt() {
     return onePcInDoubt;
   }
 
-  /** Whether there is anything to roll back. A prewrite that is refused writes nothing. */
+  /** Returns whether there may be locks to roll back. A rejected prewrite writes nothing. */
   synchronized boolean mayHoldLocks() {
     return mayHaveLocked || !locks.held().isEmpty();
   }
@@ -289,9 +293,9 @@ final class Prewriter {
   }
 
   /**
-   * Whether an earlier prewrite that is still in flight could succeed despite this error. That
-   * prewrite would amend the lost pessimistic lock if the lock that replaced it is also removed,
-   * and would accept a lock that a delayed request has reacquired.
+   * Returns whether an earlier prewrite that is still in flight could succeed despite this error.
+   * That prewrite would amend the lost pessimistic lock if the lock that replaced it is also
+   * removed, and would accept a lock that a delayed request has reacquired.
    */
   private boolean mayRegainLock(KeyError error) {
     return KeyErrors.isLockTaken(error) || (KeyErrors.isLockLost(error) && locks.mayLockLate());

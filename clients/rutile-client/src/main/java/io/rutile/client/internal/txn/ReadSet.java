@@ -17,10 +17,10 @@ import java.util.TreeSet;
  * read-only transaction can read any amount. Guarded by its transaction.
  */
 final class ReadSet {
-  /** A tree node and an array header. */
+  /** The approximate heap overhead of a key: a tree node and an array header. */
   private static final int KEY_OVERHEAD_BYTES = 64;
 
-  /** What a commit has to validate, in key order. The ranges are disjoint. */
+  /** The keys and ranges that a commit has to validate, in key order. The ranges are disjoint. */
   record Unprotected(List<byte[]> keys, List<KeyRange> ranges) {
     static final Unprotected NONE = new Unprotected(List.of(), List.of());
 
@@ -71,7 +71,8 @@ final class ReadSet {
   }
 
   /**
-   * The reads that the prewrite does not check.
+   * Returns the reads that need validation. Written keys are excluded, because the prewrite checks
+   * them.
    *
    * @throws RequestException REJECTED if the limit was exceeded
    */

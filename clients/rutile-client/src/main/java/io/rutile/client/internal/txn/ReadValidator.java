@@ -53,7 +53,10 @@ import java.util.function.Supplier;
  * <p>Used once. Thread-safe.
  */
 final class ReadValidator {
-  /** A prewrite whose response was lost waits even for younger locks, and so can close a cycle. */
+  /**
+   * The maximum time to wait for older locks. A prewrite whose response was lost waits even for
+   * younger locks, so an unbounded wait could deadlock.
+   */
   private static final long LOCK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final int PARALLEL_RANGES = 16;
@@ -202,9 +205,10 @@ final class ReadValidator {
   }
 
   /**
-   * The check reports a lock without its TTL or min_commit_ts, so its key is read at the commit ts.
-   * A lock that does not block that read either commits above the commit ts or is already gone. If
-   * it was committed, the next check of its key fails.
+   * Resolves or waits for the locks that a check hit. The check reports a lock without its TTL or
+   * min_commit_ts, so its key is read at the commit ts. A lock that does not block that read either
+   * commits above the commit ts or is already gone. If it was committed, the next check of its key
+   * fails.
    */
   private CompletableFuture<?> clearLocks(Route route, List<WriteConflict> locks, Backoff backoff) {
     BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setVersion(commitTs);

@@ -32,8 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Reads a user's keys as of one timestamp. A lock in the way is resolved, or its transaction is
- * pushed past the timestamp. Thread-safe.
+ * Reads a user's keys as of one timestamp. A lock that blocks a read is resolved, or its
+ * transaction's min_commit_ts is pushed past the timestamp. Thread-safe.
  */
 public final class SnapshotReader {
   private final Router router;
@@ -100,7 +100,7 @@ public final class SnapshotReader {
         response.getNotFound() ? Optional.empty() : Optional.of(response.getValue().toByteArray()));
   }
 
-  /** The keys that exist, in no particular order. */
+  /** Returns the keys that exist, in no particular order. */
   public CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
     List<Entry> found = Collections.synchronizedList(new ArrayList<>());
     Fanout.Step<ByteString> step =

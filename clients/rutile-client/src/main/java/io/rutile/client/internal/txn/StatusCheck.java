@@ -33,6 +33,8 @@ record StatusCheck(Router router, boolean ignoresTtls) {
   }
 
   /**
+   * Checks the status of a lock's transaction.
+   *
    * @param readTs the timestamp to push a live transaction past; 0 for a writer
    */
   CompletableFuture<TxnStatus> of(LockInfo lock, long readTs, Backoff backoff) {
@@ -86,7 +88,10 @@ record StatusCheck(Router router, boolean ignoresTtls) {
         : new TxnStatus.Ended(response.getCommitVersion());
   }
 
-  /** The commit ts of a transaction, or 0 while it is not committed. Changes nothing. */
+  /**
+   * Returns the commit ts of a transaction, or 0 if it has not committed. Does not modify the
+   * transaction.
+   */
   CompletableFuture<Long> commitTs(ByteString primary, long startTs, Backoff backoff) {
     return send(
             CheckTxnStatusRequest.newBuilder().setPrimaryKey(primary).setLockTs(startTs), backoff)
@@ -107,7 +112,10 @@ record StatusCheck(Router router, boolean ignoresTtls) {
         backoff);
   }
 
-  /** Checking a secondary key that is not locked also prevents it from being locked later. */
+  /**
+   * Decides an expired async commit transaction from its secondary locks. Checking a secondary key
+   * that is not locked also prevents it from being locked later.
+   */
   private CompletableFuture<TxnStatus> decideAsyncCommit(
       LockInfo lock, LockInfo primary, long readTs, Backoff backoff) {
     Queue<LockInfo> locks = new ConcurrentLinkedQueue<>(List.of(primary));
@@ -144,7 +152,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
         });
   }
 
-  /** Commits keys of a lock's transaction at {@code commitTs}, or rolls them back for 0. */
+  /** Commits keys of a lock's transaction at {@code commitTs}, or rolls them back if it is 0. */
   CompletableFuture<Void> finish(
       LockInfo lock, List<ByteString> keys, long commitTs, Backoff backoff) {
     return Fanout.ofKeys(router)
@@ -156,9 +164,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
             backoff);
   }
 
-  /**
-   * @param keys empty for all keys of the region
-   */
+  /** Builds a ResolveLock request. Empty {@code keys} means all keys of the region. */
   static ResolveLockRequest resolveRequest(
       Context context, LockInfo lock, long commitTs, List<ByteString> keys) {
     return ResolveLockRequest.newBuilder()

@@ -95,7 +95,7 @@ public final class Txn {
     this.buffer = new WriteBuffer(txn.router().keyspace());
   }
 
-  /** The data as of the start ts, without this transaction's own writes. */
+  /** Returns the data as of the start ts, without this transaction's own writes. */
   public SnapshotReader snapshot() {
     return snapshot;
   }
@@ -143,7 +143,7 @@ public final class Txn {
     }
   }
 
-  /** The keys that exist, in no particular order. */
+  /** Returns the keys that exist, in no particular order. */
   public synchronized CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
     List<Entry> found = new ArrayList<>();
     List<byte[]> unwritten = new ArrayList<>();
@@ -232,7 +232,7 @@ public final class Txn {
     buffer.add(key, delta);
   }
 
-  /** A copy of the buffered writes; an empty value is a delete. */
+  /** Returns a copy of the buffered writes; an empty value is a delete. */
   public synchronized Map<byte[], Optional<byte[]>> writes() {
     return new TreeMap<>(buffer.writes());
   }
@@ -268,8 +268,8 @@ public final class Txn {
   }
 
   /**
-   * Whether the transaction's writes have taken effect, or may still take effect without a further
-   * call.
+   * Returns whether the transaction's writes have taken effect, or may still take effect without a
+   * further call.
    */
   public synchronized boolean mayHaveCommitted() {
     return switch (state) {
@@ -280,7 +280,7 @@ public final class Txn {
     };
   }
 
-  /** Whether settling has found that the commit did not happen. */
+  /** Returns whether settling has found that the commit did not happen. */
   public synchronized boolean wasLost() {
     return committer != null && committer.wasLost();
   }
@@ -323,7 +323,10 @@ public final class Txn {
     writes.applyIncrements(locks.held());
   }
 
-  /** A transaction that neither writes nor locks is serialized at its start ts. */
+  /**
+   * Returns the reads to validate. There are none if the transaction neither writes nor locks,
+   * because it is then serialized at its start ts.
+   */
   private ReadSet.Unprotected unprotectedReads(WriteBuffer writes) {
     return readSet == null || (writes.writes().isEmpty() && locks.held().isEmpty())
         ? ReadSet.Unprotected.NONE
@@ -344,12 +347,15 @@ public final class Txn {
         });
   }
 
-  /** Below the safe point, the versions that a prewrite would conflict with may be gone. */
+  /**
+   * Checks the start ts against the safe point, below which the versions that a prewrite would
+   * conflict with may be gone.
+   */
   private CompletableFuture<?> checkSafePoint(WriteBuffer writes) {
     return writes.writes().isEmpty() ? completedFuture(null) : snapshot.checkSafePoint();
   }
 
-  /** The request keys whose lock replaces the check for versions after the start ts. */
+  /** Returns the request keys whose lock replaces the check for versions after the start ts. */
   private Set<ByteString> protectedByLocks(WriteBuffer writes, boolean lockBlindWrites) {
     Set<ByteString> keys = new HashSet<>(locks.held().keySet());
     if (!lockBlindWrites) {
@@ -391,7 +397,8 @@ public final class Txn {
   }
 
   /**
-   * The safe point is checked last, because GC can remove the versions that validation looks for.
+   * Validates the reads. The safe point is checked last, because GC can remove the versions that
+   * validation looks for.
    */
   private CompletableFuture<?> validate(ReadSet.Unprotected unprotected, long commitTs) {
     return unprotected.isEmpty()
@@ -431,8 +438,8 @@ public final class Txn {
   }
 
   /**
-   * The removal of the locks after a commit or rollback has returned. If it fails, other
-   * transactions resolve them.
+   * Returns the background removal of the locks after a commit or rollback. If it fails, other
+   * transactions resolve the locks.
    */
   public CompletableFuture<?> cleanup() {
     return cleanup;

@@ -6,9 +6,9 @@ import io.rutile.client.internal.route.Router;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the components of one transaction share.
+ * The state that the components of one transaction share.
  *
- * @param startNanos monotonic time from just before the start ts was requested
+ * @param startNanos the monotonic time just before the start ts was requested
  */
 record TxnContext(Txns txns, TxnSettings settings, long startTs, long startNanos) {
 
@@ -32,7 +32,7 @@ record TxnContext(Txns txns, TxnSettings settings, long startTs, long startNanos
     return cluster().clock().monotonicNanos();
   }
 
-  /** The TTL for a lock that is written now. Stores count it from the start ts. */
+  /** Returns the TTL for a lock that is written now. Stores count it from the start ts. */
   long lockTtlMillis() {
     long ageNanos = settings.heartbeats() ? nowNanos() - startNanos : 0;
     return TimeUnit.NANOSECONDS.toMillis(ageNanos) + settings.lockTtl().toMillis();

@@ -29,7 +29,7 @@ final class WriteBuffer {
   /** An empty value is a delete. */
   private final NavigableMap<byte[], Optional<byte[]>> writes = new TreeMap<>(Bytes.ORDER);
 
-  /** What to add to the stored values of counters. These keys are not in {@code writes}. */
+  /** The deltas to add to the stored values of counters. These keys are not in {@code writes}. */
   private final NavigableMap<byte[], Long> increments = new TreeMap<>(Bytes.ORDER);
 
   /** Keys that must not exist outside this transaction. */
@@ -95,7 +95,7 @@ final class WriteBuffer {
     }
   }
 
-  /** The buffered values by key; an empty one is a delete. */
+  /** Returns the buffered values by key; an empty one is a delete. */
   NavigableMap<byte[], Optional<byte[]>> writes() {
     return writes;
   }
@@ -129,7 +129,7 @@ final class WriteBuffer {
     return KeyErrors.alreadyExists(requestKey(key), keyspace);
   }
 
-  /** One mutation for each written or locked key, in key order. */
+  /** Returns one mutation for each written or locked key, in key order. */
   List<Mutation> mutations(Set<ByteString> locked) {
     List<Mutation> mutations = new ArrayList<>();
     writes.forEach((key, value) -> {

@@ -24,7 +24,9 @@ import java.util.concurrent.CompletableFuture;
 final class AbandonedLocks {
   private static final int PAGE_LOCKS = 256;
 
-  /** Younger transactions are numerous and almost always alive. */
+  /**
+   * The minimum age of a lock to check. Younger transactions are numerous and almost always alive.
+   */
   private static final long AGE_MILLIS_MIN = 1_000;
 
   private final Router router;
@@ -35,7 +37,10 @@ final class AbandonedLocks {
     this.resolver = resolver;
   }
 
-  /** Covers the part of the range that is in the region of its first key. */
+  /**
+   * Resolves the abandoned locks in [start, end), but only within the region that contains {@code
+   * start}.
+   */
   CompletableFuture<Void> resolve(byte[] start, byte[] end, Backoff backoff) {
     return router
         .cluster()
@@ -86,7 +91,9 @@ final class AbandonedLocks {
         });
   }
 
-  /** Other locks do not hold back the resolved ts. */
+  /**
+   * Returns whether the lock is for a put or delete. Other locks do not hold back the resolved ts.
+   */
   private static boolean changesValue(LockInfo lock) {
     return lock.getLockType() == Op.Put || lock.getLockType() == Op.Del;
   }

@@ -42,7 +42,10 @@ public final class ChangeBuffer {
   private long bytes;
   private @Nullable Runnable onReady;
 
-  /** What consumers wait on. Waiting on the monitor would pin a virtual thread before Java 24. */
+  /**
+   * The latch that consumers wait on. Waiting on the monitor would pin a virtual thread before Java
+   * 24.
+   */
   private @Nullable CountDownLatch readySignal;
 
   private @Nullable RuntimeException failure;
@@ -58,7 +61,7 @@ public final class ChangeBuffer {
     this.onExhausted = onExhausted;
   }
 
-  // The watch thread's side.
+  // Methods for the watch thread.
 
   /** Adds a change above the resolved ts. Duplicates are ignored. */
   synchronized void add(Version change) {
@@ -99,7 +102,7 @@ public final class ChangeBuffer {
     return bytes;
   }
 
-  /** The size of the first change, which cannot be shed. */
+  /** Returns the size of the first change, which cannot be shed. */
   synchronized long pinnedBytes() {
     return changes.isEmpty() ? 0 : changes.first().bytes();
   }
@@ -115,8 +118,8 @@ public final class ChangeBuffer {
   }
 
   /**
-   * Whether every change below the ceiling has arrived, so that the subscriptions are no longer
-   * needed.
+   * Returns whether every change below the ceiling has arrived, so that the subscriptions are no
+   * longer needed.
    */
   synchronized boolean isFull() {
     return resolvedTs >= ceiling.commitTs();
@@ -171,7 +174,7 @@ public final class ChangeBuffer {
     memory.add(delta);
   }
 
-  // The consumer's side.
+  // Methods for the consumer.
 
   private boolean hasComplete() {
     return !changes.isEmpty() && changes.first().commitTs() <= resolvedTs;
@@ -181,7 +184,7 @@ public final class ChangeBuffer {
     return closed || failure != null || hasComplete();
   }
 
-  /** The next change; null if there is none yet, or if the buffer is closed. */
+  /** Returns the next change; null if there is none yet, or if the buffer is closed. */
   public @Nullable Delivery poll() {
     return remove(false);
   }
@@ -244,7 +247,7 @@ public final class ChangeBuffer {
     wakeConsumer();
   }
 
-  /** The highest timestamp up to which every change has been consumed. */
+  /** Returns the highest timestamp up to which every change has been consumed. */
   public synchronized long checkpoint() {
     Long oldest = unacknowledged.peek();
     return oldest == null ? removedUpTo() : Math.min(removedUpTo(), oldest - 1);

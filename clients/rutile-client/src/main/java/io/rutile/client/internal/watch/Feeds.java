@@ -11,10 +11,10 @@ import java.util.function.Supplier;
  * complete on any thread. A call that times out can be retried, and any other failure is final.
  */
 public interface Feeds {
-  /** The region of a key. */
+  /** Returns the region of a key. */
   CompletableFuture<Leader> locate(byte[] key);
 
-  /** The GC safe point, as read from PD after this call. */
+  /** Returns the GC safe point, as read from PD after this call. */
   CompletableFuture<Long> safePoint();
 
   /** Completes when the next attempt is due, given the number of consecutive failures. */
@@ -41,10 +41,10 @@ public interface Feeds {
     /** Asks the store to advance the resolved ts to this timestamp soon, if it supports that. */
     void hurry(long timestamp);
 
-    /** Tries to get the resolved ts moving again, by resolving abandoned locks. */
+    /** Resolves abandoned locks that may be holding back the resolved ts. */
     CompletableFuture<?> unblock();
 
-    /** Whether the region is now known to have a different leader. Sends no request. */
+    /** Returns whether the region is now known to have a different leader. Sends no request. */
     boolean hasMoved();
 
     /** Ends the subscription. The listener gets no further events. */
@@ -60,7 +60,7 @@ public interface Feeds {
     /**
      * Called when the subscription has ended.
      *
-     * @param verdict fails if resubscribing cannot succeed
+     * @param verdict starts a check that fails if resubscribing cannot succeed
      */
     void onEnded(Supplier<CompletableFuture<Void>> verdict);
   }

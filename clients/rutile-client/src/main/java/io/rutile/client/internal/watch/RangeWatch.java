@@ -50,7 +50,7 @@ public final class RangeWatch implements Subscription.Owner {
     this.buffer = new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::regulate));
   }
 
-  /** Any thread may call this. */
+  /** Returns the buffer. Any thread may call this. */
   public ChangeBuffer buffer() {
     return buffer;
   }
@@ -85,7 +85,10 @@ public final class RangeWatch implements Subscription.Owner {
     subscriptions.put(span, new Subscription(span, leader, requestId, matcher, this));
   }
 
-  /** Undoes splits after a merge; otherwise a long-lived watch would collect ever more spans. */
+  /**
+   * Merges a span with its neighbors in the same region. Without this, a long-lived watch would
+   * accumulate spans as regions split and merge.
+   */
   private Span joinNeighbors(Span span, Feeds.Leader leader) {
     for (Span neighbor : spans.neighbors(span)) {
       Subscription other = subscriptions.get(neighbor);
@@ -200,7 +203,7 @@ public final class RangeWatch implements Subscription.Owner {
     return stalled;
   }
 
-  /** How much memory {@link #shed} could free if it were called often enough. */
+  /** Returns how much memory {@link #shed} could free if it were called often enough. */
   long sheddableBytes() {
     return memory.bytes() - buffer.pinnedBytes();
   }

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   private static final Duration UNBLOCK_TIMEOUT = Duration.ofSeconds(10);
 
-  /** What is subscribed to, and where. The bounds are request keys. */
+  /** The region, stream and key range of a subscription. The bounds are request keys. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Target(Route route, StoreStream stream, long requestId, byte[] start, byte[] end) {}
 
@@ -81,7 +81,10 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
     target.stream().hurry(target.requestId(), timestamp);
   }
 
-  /** Scanning for locks also finds the new leader if this one has frozen or been cut off. */
+  /**
+   * Resolves abandoned locks. The lock scan also finds the new leader if this one is frozen or
+   * partitioned.
+   */
   @Override
   public CompletableFuture<?> unblock() {
     byte[] start = target.start();
@@ -146,7 +149,10 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
     }
   }
 
-  /** Other errors, such as congestion, leave the route valid. */
+  /**
+   * Updates the region cache after NotLeader or EpochNotMatch. Other errors, such as congestion,
+   * leave the route valid.
+   */
   private void correctRoute(Error error) {
     if (error.hasNotLeader() || error.hasEpochNotMatch()) {
       var regionError = io.rutile.proto.errorpb.Error.newBuilder();
@@ -155,7 +161,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
       } else {
         regionError.setEpochNotMatch(error.getEpochNotMatch());
       }
-      // The watch backs off by itself.
+      // The returned backoff is ignored, because the watch has its own.
       router.onRegionError(route, regionError.build(), router.backoff(UNBLOCK_TIMEOUT));
     }
   }
@@ -177,8 +183,9 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   }
 
   /**
-   * A permission error for one range closes the stream that all watches share. To find out whether
-   * this range was the cause, requests it on a separate stream, using the nonexistent region 0.
+   * Fails if this range is not permitted. A permission error for one range closes the stream that
+   * all watches share. To find out whether this range was the cause, requests it on a separate
+   * stream, using the nonexistent region 0.
    */
   private CompletableFuture<Void> checkPermission() {
     CompletableFuture<Void> verdict = new CompletableFuture<>();

@@ -63,8 +63,8 @@ final class RowMatcher {
   }
 
   /**
-   * A lock can be sent again. TiKV does that for a heartbeat, without the value, and a pipelined
-   * transaction overwrites its own locks with higher generations.
+   * Stores a prewrite. The same lock can arrive again: TiKV resends it without the value for a
+   * heartbeat, and a pipelined transaction overwrites its own locks with higher generations.
    */
   private void onPrewrite(Row row) {
     boolean mayBeHeartbeat = row.getOpType() == Row.OpType.PUT && row.getValue().isEmpty();

@@ -20,7 +20,7 @@ final class Spans {
     final byte[] end;
     private long resolvedTs;
 
-    /** Subscriptions that have ended since the span last advanced. */
+    /** The number of subscriptions that have ended since the span last advanced. */
     int failures;
 
     private Span(byte[] start, byte[] end, long resolvedTs) {
@@ -75,12 +75,12 @@ final class Spans {
     countByResolvedTs.merge(resolvedTs, change, (a, b) -> a + b == 0 ? null : a + b);
   }
 
-  /** The timestamp up to which all spans are complete. */
+  /** Returns the timestamp up to which all spans are complete. */
   long resolvedTs() {
     return countByResolvedTs.firstKey();
   }
 
-  /** The spans adjacent to the given span. */
+  /** Returns the spans adjacent to the given span. */
   List<Span> neighbors(Span span) {
     return Stream.of(byStart.lowerEntry(span.start), byStart.higherEntry(span.start))
         .filter(Objects::nonNull)
@@ -88,7 +88,7 @@ final class Spans {
         .toList();
   }
 
-  /** In key order; a view. */
+  /** Returns a view of all spans, in key order. */
   Collection<Span> all() {
     return byStart.values();
   }

@@ -59,7 +59,10 @@ final class StoreFeeds implements Feeds {
         });
   }
 
-  /** Calls that are made while a request is in flight share the next one. */
+  /**
+   * Fetches the GC safe point. Calls that are made while a request is in flight share the next
+   * request.
+   */
   @Override
   public CompletableFuture<Long> safePoint() {
     if (nextSafePoint == null) {

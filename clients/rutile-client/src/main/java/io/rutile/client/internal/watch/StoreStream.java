@@ -27,7 +27,9 @@ final class StoreStream {
   private static final Metadata.Key<String> FEATURES =
       Metadata.Key.of("features", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Asks for low latency. Rutile echoes it and TiKV ignores it. */
+  /**
+   * The header that requests low-latency resolved ts updates. Rutile echoes it and TiKV ignores it.
+   */
   private static final Metadata.Key<String> WATCH =
       Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -15,12 +15,15 @@ import java.util.function.Supplier;
  * does not check this. Owned by the watch thread.
  */
 final class Subscription implements Feeds.Listener {
-  /** Stores send a resolved ts every second, so this many ticks of silence are suspicious. */
+  /**
+   * The number of ticks without a resolved ts after which a subscription counts as stalled. Stores
+   * send one every second.
+   */
   private static final int STALL_TICKS = 2;
 
   private static final int UNBLOCK_INTERVAL_TICKS_MAX = 4;
 
-  /** What a subscription reports to. */
+  /** Receives a subscription's progress and failures. */
   interface Owner {
     /** Runs {@code then} on the watch thread, unless the GC safe point is above the checkpoint. */
     void checkSafePoint(Subscription subscription, long checkpointTs, Runnable then);
@@ -46,8 +49,8 @@ final class Subscription implements Feeds.Listener {
   private long receivedTs;
 
   /**
-   * The timestamp to which the store is already advancing its resolved ts early. The store does
-   * this unasked for its own commits.
+   * The timestamp to which the store is already advancing its resolved ts ahead of schedule. For
+   * its own commits, the store does this without a request.
    */
   private long hurriedTs;
 
@@ -69,7 +72,7 @@ final class Subscription implements Feeds.Listener {
     return span;
   }
 
-  /** Whether a subscription to the other region could take the place of this one. */
+  /** Returns whether a subscription to the other region could take the place of this one. */
   boolean isWithin(Feeds.Leader other) {
     return leader.regionId() == other.regionId()
         && leader.version() <= other.version()
@@ -99,9 +102,9 @@ final class Subscription implements Feeds.Listener {
   }
 
   /**
-   * Whether the row is a commit at or below a resolved ts that was already received. The checkpoint
-   * gives no such guarantee: it may be any timestamp, and a transaction below it may still be
-   * committing its keys.
+   * Returns whether the row is a commit at or below a resolved ts that was already received. The
+   * checkpoint gives no such guarantee: it may be any timestamp, and a transaction below it may
+   * still be committing its keys.
    */
   private boolean isLate(Row row) {
     return (row.getType() == LogType.COMMIT || row.getType() == LogType.COMMITTED)
@@ -158,7 +161,7 @@ final class Subscription implements Feeds.Listener {
     }
   }
 
-  /** Counts a second, and returns whether the resolved ts has stalled. */
+  /** Advances time by one second, and returns whether the resolved ts has stalled. */
   boolean tick() {
     return ++silentTicks >= STALL_TICKS;
   }

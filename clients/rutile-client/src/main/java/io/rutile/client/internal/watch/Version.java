@@ -16,7 +16,7 @@ public record Version(long commitTs, ByteString key, @Nullable ByteString value)
       Comparator.comparingLong(Version::commitTs)
           .thenComparing(Version::key, ByteString.unsignedLexicographicalComparator());
 
-  /** A place in the order of delivery. */
+  /** Returns a marker for a position in the delivery order. */
   static Version position(long commitTs, ByteString key) {
     return new Version(commitTs, key, null);
   }

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The watches of one client, and the memory limit that they share. Owned by the watch thread. */
 public final class WatchGroup {
   /**
-   * An overloaded store stalls all of its watches, and unblocking them must not add much to its
-   * load.
+   * Limits lock resolution, because an overloaded store stalls all of its watches and must not get
+   * much additional load.
    */
   private static final int UNBLOCKS_PER_TICK = 32;
 
@@ -64,7 +64,7 @@ public final class WatchGroup {
     stalled.stream().limit(UNBLOCKS_PER_TICK).forEach(Subscription::unblock);
   }
 
-  /** Sheds from the watch that holds the most memory, not the one whose rows came last. */
+  /** Frees memory until usage is within the limit, always from the watch that can free the most. */
   void enforceLimit() {
     while (usedBytes.get() > limitBytes) {
       Optional<RangeWatch> largest =
