@@ -91,7 +91,7 @@ final class MetaLog implements RaftStorage {
    */
   static void requireUnused(RaftLog log) {
     if (log.state(GROUP) != null) {
-      throw corrupt("is there, but the snapshot before it is missing", null);
+      throw corrupt("exists, but the snapshot before it is missing", null);
     }
   }
 

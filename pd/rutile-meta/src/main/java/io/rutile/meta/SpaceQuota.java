@@ -177,7 +177,7 @@ public final class SpaceQuota {
       LOG.atWarn()
           .addKeyValue("used_bytes", usedBytes())
           .addKeyValue("quota_bytes", dataLimit)
-          .log("refused a write because PD's space quota is full; {}", REMEDY);
+          .log("rejected a write because PD's space quota is full; {}", REMEDY);
     }
     return new MetaStoreException(Kind.NO_SPACE, NO_SPACE + "; " + REMEDY);
   }

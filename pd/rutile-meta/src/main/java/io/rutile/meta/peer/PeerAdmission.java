@@ -87,7 +87,7 @@ public final class PeerAdmission {
       wellFormed &= snapshot == (message.getMsgType() == MessageType.MsgSnapshot);
     }
     if (!wellFormed) {
-      return refusal("a snapshot needs a call of its own");
+      return refusal("a snapshot must be sent in a separate call");
     }
     return frame.hasSender() && frame.getMessagesCount() > 0 ? admit(frame.getSender()) : Status.OK;
   }

@@ -70,7 +70,7 @@ final class SerializableBench implements Callable<Integer> {
       names = "--loads",
       split = ",",
       defaultValue = "get,scan,contended",
-      description = "Loads to run (default: ${DEFAULT-VALUE}).")
+      description = "Workloads to run (default: ${DEFAULT-VALUE}).")
   List<Load> loads = List.of();
 
   @Option(
@@ -82,13 +82,13 @@ final class SerializableBench implements Callable<Integer> {
   @Option(
       names = "--warmup",
       defaultValue = "5",
-      description = "Number of unmeasured rounds before each load (default: ${DEFAULT-VALUE}).")
+      description = "Number of unmeasured rounds before each workload (default: ${DEFAULT-VALUE}).")
   int warmupRounds;
 
   @Option(
       names = "--rounds",
       defaultValue = "15",
-      description = "Number of measured rounds of each load (default: ${DEFAULT-VALUE}).")
+      description = "Number of measured rounds of each workload (default: ${DEFAULT-VALUE}).")
   int rounds;
 
   @Option(

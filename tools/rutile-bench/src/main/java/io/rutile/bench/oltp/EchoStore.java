@@ -168,7 +168,7 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
             .setOnePcCommitTs(prewrite.getTryOnePc() ? prewrite.getMinCommitTs() : 0);
       }
       case COMMIT -> response.setCommit(CommitResponse.getDefaultInstance());
-      default -> throw new IllegalArgumentException("no load sends " + request.getCmdCase());
+      default -> throw new IllegalArgumentException("unexpected command " + request.getCmdCase());
     }
     return response;
   }

@@ -44,12 +44,14 @@ import picocli.CommandLine.Spec;
     description =
         "Sends the requests that TiDB sends for sysbench to one or more clusters at the same time,"
             + " and reports what a transaction costs their stores: CPU, JIT compilation, context"
-            + " switches, read and write system calls, and bytes allocated and written. The costs"
-            + " need Linux. The tables are not removed from a running cluster.")
+            + " switches, read and write system calls, and bytes allocated and written. Cost measurement"
+            + " requires Linux. The tables are not removed from a running cluster.")
 public final class OltpBench implements Callable<Integer> {
   @Spec @Nullable CommandSpec spec;
 
-  @Parameters(paramLabel = "LOAD", description = "Loads: ${COMPLETION-CANDIDATES} (default: all).")
+  @Parameters(
+      paramLabel = "LOAD",
+      description = "Workloads to run: ${COMPLETION-CANDIDATES} (default: all).")
   List<Load> loads = List.of(Load.values());
 
   @Option(
@@ -107,7 +109,7 @@ public final class OltpBench implements Callable<Integer> {
   @Option(
       names = "--warmup",
       converter = Seconds.class,
-      description = "Warm-up time of each load in seconds (default: ${DEFAULT-VALUE}).")
+      description = "Warm-up time per workload, in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds = 30;
 
   @Option(
@@ -220,7 +222,7 @@ public final class OltpBench implements Callable<Integer> {
   private void startFloor(Process echo) throws IOException {
     String echoPort = echo.inputReader().readLine();
     if (echoPort == null) {
-      throw new BenchException(ErrorCategory.BUG, "the floor's server failed to start");
+      throw new BenchException(ErrorCategory.BUG, "failed to start the echo server for --floor");
     }
     Database database =
         new Database(Objects.requireNonNull(firstPd), channels, "127.0.0.1:" + echoPort);

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "export",
     description =
-        "Writes one snapshot as JSON lines, and holds back GC meanwhile. With --raw, it is no"
+        "Writes one snapshot as JSON lines, and holds back GC meanwhile. With --raw, it is not a"
             + " snapshot and omits TTLs.")
 final class ExportCommand extends KvSubcommand {
   @Mixin private RangeFlags keys;

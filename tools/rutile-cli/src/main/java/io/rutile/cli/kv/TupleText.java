@@ -87,14 +87,14 @@ final class TupleText {
     parser.accept(OPEN);
     Tuple tuple = parser.restOfTuple(0);
     if (!parser.accept(END)) {
-      throw parser.expected("nothing more");
+      throw parser.expected("the end of the input");
     }
     return tuple.pack();
   }
 
   private Tuple restOfTuple(int depth) {
     if (depth > DEPTH_MAX) {
-      throw expected("less nesting");
+      throw expected("at most " + DEPTH_MAX + " levels of nesting");
     }
     List<@Nullable Object> elements = new ArrayList<>();
     boolean separated = true;
@@ -118,7 +118,7 @@ final class TupleText {
       } else if (Utf8.isWellFormed(bytes)) {
         return Bytes.of(bytes).toUtf8();
       }
-      throw expected("valid UTF-8 in the string before, or b\"...\"");
+      throw expected("valid UTF-8 in the preceding string, or b\"...\"");
     } else if (accept(UUID_TEXT)) {
       return UUID.fromString(matcher.group(1));
     } else if (accept(INTEGER)) {

@@ -135,7 +135,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
       } else {
         fail(
             text.contains("GC safe point") ? Kind.SNAPSHOT_TOO_OLD : Kind.REJECTED,
-            "the store refused the watch: " + text);
+            "the store rejected the watch: " + text);
       }
     } else if (error.hasClusterIdMismatch()) {
       router.regions().unreachable(route); // A store of another cluster has taken over the address.
