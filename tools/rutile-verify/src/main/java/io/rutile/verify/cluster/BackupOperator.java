@@ -10,14 +10,12 @@ import io.rutile.backup.coordinator.BackupSpec;
 import io.rutile.backup.log.LogAdmin;
 import io.rutile.backup.log.LogTask;
 import io.rutile.backup.log.LogTruncation;
-import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.verify.pairs.Change;
-import io.rutile.verify.pairs.History;
 import io.rutile.verify.pairs.Judge;
 import io.rutile.verify.pairs.Sight;
 import io.rutile.verify.pairs.View;
@@ -28,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 
 /**
  * Runs the source cluster's backups with the production tools. It starts a log backup, takes full
@@ -35,13 +34,13 @@ import java.util.SplittableRandom;
  * expire.
  */
 final class BackupOperator {
-  static final StorageBackend LOG = SimBucket.backend("log");
+  static final String LOG_FOLDER = "log";
 
-  private static final long INTERVAL_NANOS_MAX = 20 * SimWorld.SECOND;
-  private static final long BACKUP_NANOS = 30 * SimWorld.SECOND;
-  private static final long OUTAGE_NANOS = 30 * SimWorld.SECOND;
-  private static final long CATCH_UP_NANOS = 120 * SimWorld.SECOND;
-  private static final long RETRY_NANOS = 2 * SimWorld.SECOND;
+  private static final long INTERVAL_NANOS_MAX = 20 * World.SECOND;
+  private static final long BACKUP_NANOS = 30 * World.SECOND;
+  private static final long CHORE_DELAY_NANOS_MAX = 60 * World.SECOND;
+  private static final long CATCH_UP_NANOS = 120 * World.SECOND;
+  private static final long RETRY_NANOS = 2 * World.SECOND;
 
   /**
    * A completed backup.
@@ -57,12 +56,12 @@ final class BackupOperator {
     }
   }
 
-  private final MovementCluster source;
-  private final SimWorld world;
+  private final TableCluster source;
+  private final World world;
   private final Judge judge;
   private final SplittableRandom random;
-  private final LogAudit audit;
-  private final LogAdmin admin;
+  private final StorageBackend log;
+  private final LongSupplier storedCheckpoint;
   private final List<Chain> chains = new ArrayList<>();
   private final Map<Table, Taken> rawBackups = new HashMap<>();
 
@@ -77,38 +76,36 @@ final class BackupOperator {
   private boolean holdsExpired;
   private boolean failedAfterGc;
 
-  BackupOperator(MovementCluster source, Judge judge, SplittableRandom random) {
+  /**
+   * @param storedCheckpoint the largest checkpoint in the log's storage, or 0
+   */
+  BackupOperator(
+      TableCluster source, Judge judge, LongSupplier storedCheckpoint, SplittableRandom random) {
     this.source = source;
-    this.world = source.world;
+    this.world = source.world();
     this.judge = judge;
     this.holdsBase = random.nextInt(4) > 0;
     this.random = random;
-    this.audit = new LogAudit(source, LOG.getLocal().getPath());
-    this.admin =
-        new LogAdmin(
-            source.pd,
-            new SimLogCluster(source, SimRpc.CLIENT),
-            source.bucket.opener(SimBucket.CLIENT));
-    source.bucket.onStored(audit::onStored);
-    source.pd.onPut(audit::onPublished);
-    source.onFlush(audit::onFlush);
+    this.log = source.location(LOG_FOLDER);
+    this.storedCheckpoint = storedCheckpoint;
   }
 
   /** Starts the log backup and takes the first full backup. The cluster must be healthy. */
   void begin() {
+    long clusterId = source.runTool(0, (client, _) -> client.clusterId());
     startTs =
-        admin.start(new SimClusterClient(source).clusterId(), LOG, CipherInfo.getDefaultInstance());
+        source.runLogAdmin(admin -> admin.start(clusterId, log, CipherInfo.getDefaultInstance()));
     backUp(false);
     require(
         !chains.isEmpty() || !source.layout.hasTransactions(),
         "a healthy cluster cannot be backed up");
   }
 
-  void start(long untilNanos) {
+  void start(Phase phase) {
     world.start(
         "backups",
         self -> {
-          while (self.sleepBefore(random.nextLong(INTERVAL_NANOS_MAX), untilNanos)) {
+          while (phase.sleep(random.nextLong(INTERVAL_NANOS_MAX))) {
             backUp(random.nextInt(3) > 0);
             backUpRawKeys();
           }
@@ -126,7 +123,7 @@ final class BackupOperator {
     world.start(
         "log-chore",
         self -> {
-          self.sleep(random.nextLong(untilNanos - world.now()));
+          phase.sleep(random.nextLong(Math.min(phase.remainingNanos(), CHORE_DELAY_NANOS_MAX)));
           chore.run();
         });
   }
@@ -135,10 +132,12 @@ final class BackupOperator {
    * Runs the backup, unless an earlier attempt completed it even though its last write reported a
    * failure.
    */
-  private long runOrFind(BackupCoordinator coordinator, BackupSpec spec, String folder) {
-    byte[] meta = source.bucket.peek(folder + "/backupmeta");
+  private long runOrFind(BackupSpec spec, long seed) {
+    String folder = spec.storage().getLocal().getPath();
+    byte[] meta = source.peek(folder + "/backupmeta");
     if (meta == null) {
-      return coordinator.run(spec).backupTs();
+      return source.runTool(
+          seed, (client, context) -> new BackupCoordinator(client, context).run(spec).backupTs());
     }
     try {
       return BackupMeta.parseFrom(meta).getEndVersion();
@@ -157,7 +156,7 @@ final class BackupOperator {
     List<Taken> backups = new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
     Optional<Taken> base = incremental ? Optional.of(backups.getLast()) : Optional.empty();
     View view = incremental ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
-    long baseTs = base.map(taken -> taken.sight().readTs()).orElseGet(world.placement::timestamp);
+    long baseTs = base.map(taken -> taken.sight().readTs()).orElseGet(world::timestamp);
     try {
       take(spec(KeyRange.ALL, false, OptionalLong.empty(), base))
           .ifPresent(taken -> {
@@ -168,12 +167,12 @@ final class BackupOperator {
       if (e.kind() == BackupException.Kind.GC_SAFE_POINT_EXCEEDED) {
         // There is no GC life time here, so GC can pass a base backup, or one that waits to be
         // resumed.
-        require(source.safePoints.announced() > baseTs, "backup refused before GC: " + e);
+        require(source.announcedSafePoint() > baseTs, "backup refused before GC: " + e);
         judge.refused(Change.GC_PAST_READER, view);
       } else {
         require(
             incremental && e.kind() == BackupException.Kind.INCOMPATIBLE, "backup refused: " + e);
-        long now = world.placement.timestamp();
+        long now = world.timestamp();
         judge.refusedAcrossBulkChange(view, source.layout.keys(), baseTs, now, now, e.toString());
       }
     }
@@ -200,7 +199,7 @@ final class BackupOperator {
    * the table.
    */
   Optional<Taken> backUp(Table table) {
-    long backupTs = world.placement.timestamp();
+    long backupTs = world.timestamp();
     source.garbage.begin(backupTs);
     Optional<Taken> taken =
         take(spec(table.range(), false, OptionalLong.of(backupTs), Optional.empty()));
@@ -237,26 +236,21 @@ final class BackupOperator {
   private BackupSpec spec(KeyRange span, boolean raw, OptionalLong at, Optional<Taken> base) {
     var files =
         new BackupSpec.FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
-    StorageBackend location = SimBucket.backend("backup-" + locations++);
+    StorageBackend location = source.location("backup-" + locations++);
     return new BackupSpec(location, span, raw, at, base.map(Taken::location), files);
   }
 
   /** Takes a backup; empty if faults outlast the retries. */
   private Optional<Taken> take(BackupSpec spec) {
-    SimClusterClient client = new SimClusterClient(source);
-    BackupCoordinator coordinator =
-        new BackupCoordinator(client, client.context(random.nextLong()));
+    long seed = random.nextLong();
     long deadline = world.now() + BACKUP_NANOS;
-    long fromTs = world.placement.timestamp();
+    long fromTs = world.timestamp();
     long fromMillis = world.wallMillis();
-    String folder = spec.storage().getLocal().getPath();
     Optional<Long> backupTs =
-        withRetries(() ->
-            world.now() < deadline
-                ? Optional.of(runOrFind(coordinator, spec, folder))
-                : Optional.empty());
+        withRetries(
+            () -> world.now() < deadline ? Optional.of(runOrFind(spec, seed)) : Optional.empty());
     View view = spec.base().isPresent() ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
-    long doneTs = world.placement.timestamp();
+    long doneTs = world.timestamp();
     return backupTs.map(ts ->
         new Taken(
             spec.storage(),
@@ -265,20 +259,24 @@ final class BackupOperator {
 
   /** Drops the part of the log that only the older backups need. */
   private void truncate() {
-    long untilTs = Math.min(chains.getLast().backupTs(), audit.storedCheckpoint());
+    long untilTs = Math.min(chains.getLast().backupTs(), checkpoint());
     if (untilTs > startTs) {
-      ObjectStorage storage = source.bucket.opener(SimBucket.CLIENT).open(LOG);
-      truncatedTs = withRetries(() -> LogTruncation.run(storage, untilTs)).truncatedTs();
+      truncatedTs =
+          withRetries(() ->
+                  source.runTool(
+                      0, (_, context) -> LogTruncation.run(context.storages().open(log), untilTs)))
+              .truncatedTs();
       world.probes.hit("log truncated");
     }
   }
 
   private void stop() {
     stopped = true;
-    withRetries(() -> {
-      admin.stop();
-      return true;
-    });
+    withRetries(() ->
+        source.runLogAdmin(admin -> {
+          admin.stop();
+          return true;
+        }));
     world.probes.hit("log backup stopped");
   }
 
@@ -288,8 +286,7 @@ final class BackupOperator {
   private void expireHolds() {
     holdsExpired = true;
     source.garbage.end(heldTs);
-    source.safePoints.expireHolds();
-    source.bucket.failFor(OUTAGE_NANOS);
+    source.expireHolds();
   }
 
   /** Runs the cluster until the checkpoint has reached a timestamp, or the task has ended. */
@@ -298,8 +295,8 @@ final class BackupOperator {
     source.run(
         "status",
         self -> {
-          while (!stopped && audit.storedCheckpoint() < timestamp) {
-            LogTask task = withRetries(admin::status).getFirst();
+          while (!stopped && checkpoint() < timestamp) {
+            LogTask task = withRetries(() -> source.runLogAdmin(LogAdmin::status)).getFirst();
             if (hasFailed(task)) {
               return;
             }
@@ -324,9 +321,9 @@ final class BackupOperator {
     return true;
   }
 
-  /** Verifies all checkpoints. The history must be complete. */
-  void verify(History history) {
-    audit.verify(history, startTs);
+  /** The start ts of the log backup task. */
+  long startTs() {
+    return startTs;
   }
 
   List<Chain> chains() {
@@ -345,7 +342,7 @@ final class BackupOperator {
 
   /** The log's published checkpoint, or 0 if there is none. */
   long checkpoint() {
-    return audit.storedCheckpoint();
+    return storedCheckpoint.getAsLong();
   }
 
   /** The log does not serve backups from before this timestamp. */

@@ -48,10 +48,10 @@ final class BankCommit {
   }
 
   private static final long LOCK_TTL_MILLIS = 3_000;
-  private static final long FINISH_NANOS = 40 * SimWorld.SECOND;
+  private static final long FINISH_NANOS = 40 * World.SECOND;
   private static final int DIES_ONE_IN = 24;
   private static final int PAUSES_ONE_IN = 4;
-  private static final long PAUSE_NANOS_MAX = 2 * SimWorld.SECOND;
+  private static final long PAUSE_NANOS_MAX = 2 * World.SECOND;
 
   /** One in this many failed attempts makes the client assume that its keys were split. */
   private static final int LEARNS_OF_SPLIT_ONE_IN = 3;
@@ -61,7 +61,7 @@ final class BankCommit {
 
   private static final int LIMIT_MAX = 2_000 << 18;
 
-  private final SimWorld world;
+  private final World world;
   private final Fiber self;
   private final SplittableRandom random;
   private final TxnCalls calls;
@@ -82,7 +82,7 @@ final class BankCommit {
   private boolean maybeCommitted;
   private boolean triedOnePhase;
 
-  BankCommit(SimWorld world, Fiber self, SplittableRandom random, Plan plan) {
+  BankCommit(World world, Fiber self, SplittableRandom random, Plan plan) {
     this(world, self, random, plan, _ -> {});
   }
 
@@ -90,7 +90,7 @@ final class BankCommit {
    * @param amend changes each prewrite before it is sent
    */
   BankCommit(
-      SimWorld world,
+      World world,
       Fiber self,
       SplittableRandom random,
       Plan plan,
@@ -107,7 +107,7 @@ final class BankCommit {
     this.primary = writes.keySet().iterator().next();
     this.untilNanos = plan.untilNanos();
     this.mortal = plan.mortal();
-    this.floorTs = world.placement.timestamp();
+    this.floorTs = world.timestamp();
     this.minCommitTs = floorTs;
     this.maxCommitTs =
         random.nextInt(LIMITED_ONE_IN) == 0 ? floorTs + 1 + random.nextInt(LIMIT_MAX) : 0;
@@ -276,7 +276,7 @@ final class BankCommit {
     }
     maybeCommitted = true;
     while (true) {
-      long commitTs = world.placement.timestamp();
+      long commitTs = world.timestamp();
       KeyError error = calls.commit(primary, startTs, commitTs, untilNanos);
       if (error == null) {
         return commitTs;

@@ -253,7 +253,7 @@ public final class ClusterSim {
       bank.startSums(random.split(), end);
       bank.startOldSums(random.split(), end);
       bank.startShortReads(random.split(), end);
-      garbage.startKeeper(world, bank, random.split(), end);
+      garbage.startKeeper(world, bank, random.split(), new Phase(world, end));
       if (faults == Faults.OVERLAPS) {
         new OverlappingFaults(world, injector, random.split()).run(end);
       } else if (accidents == null) {

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * Judge} the content.
  */
 final class FeedConsumer {
-  private static final long POLL_NANOS_MAX = 400 * SimWorld.MILLI;
-  private static final long STALL_NANOS_MAX = 30 * SimWorld.SECOND;
+  private static final long POLL_NANOS_MAX = 400 * World.MILLI;
+  private static final long STALL_NANOS_MAX = 30 * World.SECOND;
   private static final int STALLS_ONE_IN = 150;
   private static final int DISCONNECTS_ONE_IN = 300;
 
@@ -57,14 +57,13 @@ final class FeedConsumer {
   /**
    * @param subscriptions the subscriptions by request ID
    */
-  private record FeedStream(
-      MovementStore store, Connection client, Map<Long, Subscription> subscriptions) {}
+  private record StoreStream(FeedStream client, Map<Long, Subscription> subscriptions) {}
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final SplittableRandom random;
   private final long startTs;
-  private final Map<Integer, FeedStream> streams = new TreeMap<>();
+  private final Map<Long, StoreStream> streams = new TreeMap<>();
   private final List<Span> unsubscribed = new ArrayList<>();
   private final Set<Delivery> received = new LinkedHashSet<>();
   private final List<OldValue> oldValues = new ArrayList<>();
@@ -80,29 +79,29 @@ final class FeedConsumer {
    * @param kind whether the consumer subscribes to raw or transactional keys
    */
   FeedConsumer(
-      MovementCluster cluster, Judge judge, KvAPI kind, long startTs, SplittableRandom random) {
+      TableCluster cluster, Judge judge, KvAPI kind, long startTs, SplittableRandom random) {
     this.judge = judge;
     this.kind = kind;
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.random = random;
     this.startTs = startTs;
     this.heldTs = startTs;
   }
 
   /**
-   * @param faultsUntilNanos the time after which the consumer no longer stalls
+   * @param faults the phase during which the consumer stalls and drops streams
    */
-  void start(long faultsUntilNanos) {
+  void start(Phase faults) {
     cluster.garbage.begin(heldTs);
     unsubscribed.add(new Span(Bytes.EMPTY, Bytes.EMPTY, startTs));
     world.startDaemon(
         "feed-consumer",
         self -> {
           while (!closed && refusal == null) {
-            boolean injector = world.now() < faultsUntilNanos;
-            for (int index : List.copyOf(streams.keySet())) {
-              poll(index, injector && random.nextInt(DISCONNECTS_ONE_IN) == 0);
+            boolean injector = faults.isActive();
+            for (long storeId : List.copyOf(streams.keySet())) {
+              poll(storeId, injector && random.nextInt(DISCONNECTS_ONE_IN) == 0);
             }
             List<Span> open = List.copyOf(unsubscribed);
             unsubscribed.clear();
@@ -123,14 +122,13 @@ final class FeedConsumer {
 
   /** Subscribes to the regions of a span in key order. The remainder is retried later. */
   private void subscribe(Span span) {
-    RegionInfo region = world.placement.locate(span.start());
-    if (region == null || !cluster.isReachable(world.cluster.indexOf(region.leaderStoreId()))) {
+    RegionInfo region = world.locate(span.start());
+    if (region == null || !cluster.isReachable(region.leaderStoreId())) {
       unsubscribed.add(span);
       return;
     }
     byte[] end = Bytes.smallerEnd(region.endKey(), span.end());
-    FeedStream stream =
-        streams.computeIfAbsent(world.cluster.indexOf(region.leaderStoreId()), this::connect);
+    StoreStream stream = streams.computeIfAbsent(region.leaderStoreId(), this::connect);
     long requestId = nextRequestId++;
     FeedMatcher matcher = new FeedMatcher(span.resolvedTs(), this::onCommitted, FeedConsumer::fail);
     stream.subscriptions().put(requestId, new Subscription(span.start(), end, matcher));
@@ -152,32 +150,26 @@ final class FeedConsumer {
     }
   }
 
-  private FeedStream connect(int index) {
-    MovementStore store = cluster.store(index);
-
-    return new FeedStream(
-        store, store.feeds.connect(Connection.Kind.MULTIPLEXED, () -> {}), new TreeMap<>());
+  private StoreStream connect(long storeId) {
+    return new StoreStream(cluster.openFeed(storeId, Connection.Kind.MULTIPLEXED), new TreeMap<>());
   }
 
-  private void poll(int index, boolean drop) {
-    FeedStream stream = Objects.requireNonNull(streams.get(index));
-    boolean alive = world.cluster.isUp(index) && cluster.store(index) == stream.store();
-    if (!alive || drop) {
-      if (alive) {
-        stream.client().close();
-      }
-      streams.remove(index);
+  private void poll(long storeId, boolean drop) {
+    StoreStream stream = Objects.requireNonNull(streams.get(storeId));
+    if (stream.client().isBroken() || drop) {
+      stream.client().close();
+      streams.remove(storeId);
       stream.subscriptions().values().forEach(lost -> unsubscribed.add(lost.span()));
       world.probes.hit("feed stream lost");
-    } else if (cluster.isReachable(index)) {
-      Connection client = stream.client();
+    } else {
+      FeedStream client = stream.client();
       for (ChangeDataEvent message = client.poll(); message != null; message = client.poll()) {
         onMessage(stream, message);
       }
     }
   }
 
-  private void onMessage(FeedStream stream, ChangeDataEvent message) {
+  private void onMessage(StoreStream stream, ChangeDataEvent message) {
     for (Event event : message.getEventsList()) {
       Subscription subscription = subscription(stream, event.getRequestId());
       if (event.hasError()) {
@@ -196,6 +188,9 @@ final class FeedConsumer {
 
   /** Unsafe recovery can bring back a lock whose commit was sent long ago. */
   private void onRow(FeedMatcher matcher, Row row) {
+    if (row.getType() != LogType.INITIALIZED && cluster.isForeign(Latin1.text(row.getKey()))) {
+      return;
+    }
     if (row.getCommitTs() == 0 || row.getCommitTs() > lossTs) {
       matcher.onRow(row);
     } else if (row.getType() == LogType.COMMIT) {
@@ -205,7 +200,7 @@ final class FeedConsumer {
 
   /** Called when stores are lost, which voids the guarantees for earlier commits. */
   void onLoss() {
-    lossTs = world.placement.timestamp();
+    lossTs = world.timestamp();
   }
 
   private void onCommitted(Row row) {
@@ -218,11 +213,11 @@ final class FeedConsumer {
     if (kind != KvAPI.RawKV) {
       Optional<String> oldValue =
           Optional.of(Latin1.text(row.getOldValue())).filter(old -> !old.isEmpty());
-      oldValues.add(new OldValue(delivery, oldValue, world.placement.timestamp()));
+      oldValues.add(new OldValue(delivery, oldValue, world.timestamp()));
     }
   }
 
-  private static Subscription subscription(FeedStream stream, long requestId) {
+  private static Subscription subscription(StoreStream stream, long requestId) {
     Subscription subscription = stream.subscriptions().get(requestId);
     if (subscription == null) {
       throw new ClusterViolation("change feed: an event after the error of request " + requestId);

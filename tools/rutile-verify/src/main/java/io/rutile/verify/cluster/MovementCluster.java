@@ -1,49 +1,38 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.storage.KeyCodec;
-import io.rutile.pd.core.RegionInfo;
-import io.rutile.proto.kvrpcpb.APIVersion;
-import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.backup.coordinator.ClusterClient;
+import io.rutile.backup.coordinator.CoordinatorContext;
+import io.rutile.backup.log.LogAdmin;
+import io.rutile.cdc.Connection;
+import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.cdcpb.ChangeDataEvent;
+import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
 import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated cluster whose stores also run CDC, log backup, backup and import. */
-final class MovementCluster implements AutoCloseable {
-  /** Far longer than a cluster needs to recover once the faults stop. */
-  static final long CALM_NANOS = 600 * SimWorld.SECOND;
-
+final class MovementCluster extends TableCluster implements AutoCloseable {
   private static final double DRIFT_MAX = 0.02;
-  private static final long RETRY_NANOS = 300 * SimWorld.MILLI;
-  private static final long CALL_NANOS = 15 * SimWorld.SECOND;
+  private static final long OUTAGE_NANOS = 30 * World.SECOND;
 
-  final Layout layout;
   final SimWorld world;
-  final SimGarbage garbage;
+
   final ClusterFaults injector;
   final ClusterChecker checker;
   final SimRpc rpc;
   final SimPdClient pd;
   final SimSafePoints safePoints;
   final SimBucket bucket;
-
-  /** Unsafe recovery can bring back locks that then commit below a resolved ts. */
-  boolean hasLostStores;
 
   private final MovementStore[] stores;
   private Consumer<FlushEvent> onFlush = event -> {};
@@ -55,14 +44,21 @@ final class MovementCluster implements AutoCloseable {
       Path directory,
       SimBucket bucket,
       Probes probes) {
-    this.layout = layout;
+    this(size, layout, MovementStore.Settings.random(random), random, directory, bucket, probes);
+  }
+
+  private MovementCluster(
+      int size,
+      Layout layout,
+      MovementStore.Settings settings,
+      SplittableRandom random,
+      Path directory,
+      SimBucket bucket,
+      Probes probes) {
+    super(layout, random, probes);
     this.bucket = bucket;
     stores = new MovementStore[size];
-    MovementStore.Settings settings = MovementStore.Settings.random(random);
-    garbage = new SimGarbage(random.split(), probes);
-    if (random.nextBoolean()) {
-      garbage.enableRetention();
-    }
+
     SimLayers layers =
         new SimLayers(
             size,
@@ -115,10 +111,6 @@ final class MovementCluster implements AutoCloseable {
     return IntStream.range(0, stores.length).filter(world.cluster::isUp).mapToObj(this::store);
   }
 
-  boolean isReachable(int index) {
-    return world.cluster.isUp(index) && !world.cluster.isPaused(index);
-  }
-
   /** Sets the listener for the region checkpoints that stores announce. */
   void onFlush(Consumer<FlushEvent> listener) {
     onFlush = listener;
@@ -135,100 +127,100 @@ final class MovementCluster implements AutoCloseable {
     }
   }
 
-  /** Runs a client to completion, and fails on a timeout. */
-  void run(String name, Fiber.Body client) {
-    AtomicBoolean done = new AtomicBoolean();
-    world.start(
-        name,
-        self -> {
-          client.run(self);
-          done.set(true);
-        });
-    runUntil(done::get, () -> name + " does not finish");
-  }
-
-  void runUntil(BooleanSupplier condition, Supplier<String> otherwise) {
-    long deadline = world.now() + CALM_NANOS;
-    while (!condition.getAsBoolean()) {
-      if (world.now() >= deadline) {
-        throw new ClusterViolation(otherwise.get());
-      }
-      world.run(world.now() + RETRY_NANOS);
-    }
-  }
-
-  /**
-   * Runs a step on each region of a table, retrying until it returns true.
-   *
-   * @param step may throw {@link SimRpc.Unavailable}
-   */
-  void forEachRegion(Table table, Predicate<Slice> step) {
-    forEachRegion(table, Long.MAX_VALUE, step);
-  }
-
-  /** Like {@link #forEachRegion(Table, Predicate)}, but gives up at a deadline. */
-  void forEachRegion(Table table, long untilNanos, Predicate<Slice> step) {
-    byte[] from = table.range().start();
-    while (Bytes.compare(from, table.range().end()) < 0 && world.now() < untilNanos) {
-      Slice slice = sliceFrom(table, from);
-      if (slice != null && succeeds(step, slice)) {
-        from = slice.end();
-      } else {
-        Fiber.current().sleep(RETRY_NANOS);
-      }
-    }
-  }
-
-  private @Nullable Slice sliceFrom(Table table, byte[] start) {
-    boolean encoded = !table.raw() || layout.api() == APIVersion.V2;
-    RegionInfo region = world.placement.locate(encoded ? KeyCodec.encode(start) : start);
-    if (region == null) {
-      return null;
-    }
-    byte[] end = encoded ? KeyCodec.decodeBound(region.endKey()) : region.endKey();
-    Context context = world.context(region, Objects.requireNonNull(region.leader()), start);
-    return new Slice(table, region, context, start, Bytes.smallerEnd(end, table.range().end()));
-  }
-
-  private static boolean succeeds(Predicate<Slice> step, Slice slice) {
-    try {
-      return step.test(slice);
-    } catch (SimRpc.Unavailable e) {
-      return false;
-    }
-  }
-
-  /** A client's call to the leader of a slice's region. */
-  <A> A callLeader(Slice slice, Function<MovementStore, CompletionStage<A>> request) {
-    return callStore(slice.region().leaderStoreId(), request);
-  }
-
-  /** A client's call to a store. */
-  <A> A callStore(long storeId, Function<MovementStore, CompletionStage<A>> request) {
-    return call(storeId, store -> store.fibers().join(request.apply(store)));
-  }
-
-  /** Like {@link #callStore}, for a blocking handler. */
-  <A> A call(long storeId, Function<MovementStore, A> handler) {
+  /** A client's call to a store, with a handler that may block. */
+  <A> A runOn(long storeId, Function<MovementStore, A> handler) {
     return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
   }
 
-  /** Resolves a lock as a client does; false while its transaction is alive. Any fiber may call. */
-  boolean resolve(LockInfo lock) {
-    return onLock(calls -> calls.resolve(lock, world.now() + CALL_NANOS));
+  @Override
+  World world() {
+    return world;
   }
 
-  /** See {@link TxnCalls#push}. */
-  boolean push(LockInfo lock, long readTs) {
-    return onLock(calls -> calls.push(lock, readTs, world.now() + CALL_NANOS));
+  @Override
+  List<Long> storeIds() {
+    return IntStream.range(0, stores.length).mapToObj(world.cluster::storeId).toList();
   }
 
-  private boolean onLock(Predicate<TxnCalls> step) {
-    try {
-      return step.test(new TxnCalls(world, Fiber.current()));
-    } catch (TxnCalls.GivenUp e) {
-      throw new SimRpc.Unavailable("the region of a lock");
-    }
+  @Override
+  boolean isReachable(long storeId) {
+    int index = world.cluster.indexOf(storeId);
+    return world.cluster.isUp(index) && !world.cluster.isPaused(index);
+  }
+
+  @Override
+  <A> A call(long storeId, Function<StoreApi, A> handler) {
+    return runOn(storeId, store -> handler.apply(new SimStoreApi(store)));
+  }
+
+  @Override
+  void broadcast(BroadcastTxnStatusRequest request) {
+    running().forEach(store -> store.txn().broadcastTxnStatus(request));
+  }
+
+  @Override
+  FeedStream openFeed(long storeId, Connection.Kind kind) {
+    int index = world.cluster.indexOf(storeId);
+    MovementStore store = stores[index];
+    Connection connection = store.feeds.connect(kind, () -> {});
+    return new FeedStream() {
+      @Override
+      public void request(ChangeDataRequest request) {
+        if (!isBroken()) {
+          connection.request(request);
+        }
+      }
+
+      @Override
+      public @Nullable ChangeDataEvent poll() {
+        return isReachable(storeId) ? connection.poll() : null;
+      }
+
+      @Override
+      public boolean isBroken() {
+        return !world.cluster.isUp(index) || stores[index] != store;
+      }
+
+      @Override
+      public void close() {
+        if (!isBroken()) {
+          connection.close();
+        }
+      }
+    };
+  }
+
+  @Override
+  StorageBackend location(String folder) {
+    return SimBucket.backend(folder);
+  }
+
+  @Override
+  byte @Nullable [] peek(String path) {
+    return bucket.peek(path);
+  }
+
+  @Override
+  <T> T runTool(long seed, BiFunction<ClusterClient, CoordinatorContext, T> tool) {
+    SimClusterClient client = new SimClusterClient(this);
+    return tool.apply(client, client.context(seed));
+  }
+
+  @Override
+  <T> T runLogAdmin(Function<LogAdmin, T> command) {
+    return command.apply(
+        new LogAdmin(pd, new SimLogCluster(this, SimRpc.CLIENT), bucket.opener(SimBucket.CLIENT)));
+  }
+
+  @Override
+  long announcedSafePoint() {
+    return safePoints.announced();
+  }
+
+  @Override
+  void expireHolds() {
+    safePoints.expireHolds();
+    bucket.failFor(OUTAGE_NANOS);
   }
 
   void awaitMemoryReleased() {

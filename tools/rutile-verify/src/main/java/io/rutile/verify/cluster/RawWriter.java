@@ -2,7 +2,6 @@ package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.rutile.importer.PairWriter;
 import io.rutile.proto.importsstpb.RawWriteBatch;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.RawBatchDeleteRequest;
@@ -32,7 +31,7 @@ import java.util.function.Function;
  * {@link History} knows the order of a key's values.
  */
 final class RawWriter {
-  private static final long PAUSE_NANOS_MAX = 2 * SimWorld.SECOND;
+  private static final long PAUSE_NANOS_MAX = 2 * World.SECOND;
   private static final List<Long> TTL_SECONDS = List.of(0L, 0L, 3L, 10L, 3600L);
 
   /** Stores count TTLs in whole seconds. */
@@ -51,8 +50,8 @@ final class RawWriter {
     }
   }
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final History history;
   private final Table table;
   private final SplittableRandom random;
@@ -60,9 +59,9 @@ final class RawWriter {
   private final boolean ingesting;
   private long ingests;
 
-  RawWriter(MovementCluster cluster, History history, Table table, SplittableRandom random) {
+  RawWriter(TableCluster cluster, History history, Table table, SplittableRandom random) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.history = history;
     this.table = table;
     this.random = random;
@@ -70,11 +69,11 @@ final class RawWriter {
     this.ingesting = random.nextInt(3) == 0;
   }
 
-  void start(long untilNanos) {
+  void start(Phase phase) {
     world.start(
         "raw-writer",
         self -> {
-          while (self.sleepBefore(random.nextLong(PAUSE_NANOS_MAX), untilNanos)) {
+          while (phase.sleep(random.nextLong(PAUSE_NANOS_MAX))) {
             switch (random.nextInt(ingesting ? 0 : 1, 16)) {
               case 0 -> ingest();
               case 1 -> deleteRange();
@@ -100,11 +99,11 @@ final class RawWriter {
   }
 
   private void write(Write write, BiPredicate<Slice, Write> request) {
-    long fromTs = world.placement.timestamp();
+    long fromTs = world.timestamp();
     long fromMillis = world.wallMillis();
     cluster.forEachRegion(
         table, slice -> write.keysIn(slice).isEmpty() || request.test(slice, write));
-    long doneTs = world.placement.timestamp();
+    long doneTs = world.timestamp();
     long ttlMillis = TimeUnit.SECONDS.toMillis(write.ttl());
     Version.Expiry expiry =
         ttlMillis == 0
@@ -219,12 +218,7 @@ final class RawWriter {
               slice,
               keys,
               random,
-              (store, meta) -> {
-                try (PairWriter<RawWriteBatch> writer = store.importer().rawWrite(meta)) {
-                  writer.write(batch.build());
-                  return writer.finish();
-                }
-              });
+              (store, meta) -> store.writeRawSst(meta, batch.build()));
         });
   }
 

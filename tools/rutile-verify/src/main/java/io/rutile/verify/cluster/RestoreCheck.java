@@ -26,16 +26,16 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * Restores into a new simulated cluster with the production coordinator, then reads it at the
- * timestamp of each backup and at points within the log. A refusal must have a reason that the
- * simulation can confirm, and must leave the cluster usable for the next attempt.
+ * Restores into a new cluster with the production coordinator, then reads it at the timestamp of
+ * each backup and at points within the log. A refusal must have a reason that the simulation can
+ * confirm, and must leave the cluster usable for the next attempt.
  */
 final class RestoreCheck {
   private static final int ATTEMPTS = 4;
   private static final int CONCURRENCY_MAX = 4;
   private static final int POINTS_READ = 8;
 
-  private final MovementCluster target;
+  private final TableCluster target;
   private final BackupOperator backups;
   private final History history;
   private final Judge judge;
@@ -44,10 +44,10 @@ final class RestoreCheck {
   private final long sourceTs;
 
   /**
-   * @param sourceTs the source's last timestamp, to which the target's oracle is raised
+   * @param sourceTs the source's last timestamp
    */
   RestoreCheck(
-      MovementCluster target,
+      TableCluster target,
       BackupOperator backups,
       History history,
       Judge judge,
@@ -62,38 +62,22 @@ final class RestoreCheck {
     this.sourceTs = sourceTs;
   }
 
-  /**
-   * @param faultNanos how long faults are injected into the target and the storage; may be 0
-   */
-  void run(long faultNanos) {
-    SimWorld world = target.world;
-    target.runUntilReplicated();
-    world.placement.raiseTimestamps(sourceTs);
-    long end = world.now() + faultNanos;
-    target.bucket.startFaults(world, end);
-    world.start(
-        "restore",
-        self -> {
-          self.sleep(random.nextLong(faultNanos / 2 + 1));
-          if (target.layout.hasTransactions()) {
-            restoreAnyPoint();
-          }
-          target.layout.rawTables().forEach(this::restoreRawKeys);
-          if (target.layout.api() == APIVersion.V2) {
-            requireKeyspace();
-          }
-        });
-    target.injector.run(end);
-    require(
-        world.runToEnd(world.now() + MovementCluster.CALM_NANOS), "the restore does not finish");
-    target.awaitMemoryReleased();
+  /** Runs on a fiber. The target's timestamps must be above the source's. */
+  void run() {
+    if (target.layout.hasTransactions()) {
+      restoreAnyPoint();
+    }
+    target.layout.rawTables().forEach(this::restoreRawKeys);
+    if (target.layout.api() == APIVersion.V2) {
+      requireKeyspace();
+    }
   }
 
   /** Restores backups into a cluster, retrying through faults. Returns the restore point. */
   static long restore(
-      MovementCluster cluster, List<Taken> backups, OptionalLong point, SplittableRandom random) {
+      TableCluster cluster, List<Taken> backups, OptionalLong point, SplittableRandom random) {
     CipherInfo plain = CipherInfo.getDefaultInstance();
-    var log = new RestoreSpec.Log(BackupOperator.LOG, plain, point);
+    var log = new RestoreSpec.Log(cluster.location(BackupOperator.LOG_FOLDER), plain, point);
     RestoreSpec spec =
         new RestoreSpec(
             backups.stream().map(Taken::location).toList(),
@@ -101,9 +85,10 @@ final class RestoreCheck {
             point.isPresent() ? Optional.of(log) : Optional.empty(),
             1 + random.nextInt(CONCURRENCY_MAX),
             random.nextBoolean());
-    SimClusterClient client = new SimClusterClient(cluster);
-    return SimClusterClient.withRetries(
-            () -> new RestoreCoordinator(client, client.context(random.nextLong())).run(spec))
+    return SimClusterClient.withRetries(() ->
+            cluster.runTool(
+                random.nextLong(),
+                (client, context) -> new RestoreCoordinator(client, context).run(spec)))
         .restoreTs();
   }
 
@@ -125,7 +110,7 @@ final class RestoreCheck {
     }
     Chain chain = anyChain();
     restore(target, chain.backups(), OptionalLong.empty(), random);
-    target.world.probes.hit("restore of backups alone");
+    target.world().probes.hit("restore of backups alone");
     chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
   }
 
@@ -186,7 +171,7 @@ final class RestoreCheck {
       return false;
     }
     require(restoreTs <= backups.checkpoint(), "restored beyond the checkpoint");
-    target.world.probes.hit("restore with the log");
+    target.world().probes.hit("restore with the log");
     chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
     List<Version> commits = history.commits(chain.backupTs(), restoreTs);
     if (!commits.isEmpty()) {
@@ -213,7 +198,7 @@ final class RestoreCheck {
     if (refusal.kind() == Kind.BEYOND_CHECKPOINT && backups.hasFailedAfterGc()) {
       judge.refused(Change.GC_PAST_READER, View.LOG_RESTORE);
     }
-    target.world.probes.hit("restore refused: " + refusal.kind());
+    target.world().probes.hit("restore refused: " + refusal.kind());
   }
 
   /** Each key is credited to the backup, or the log, that had to supply its version. */
@@ -252,7 +237,8 @@ final class RestoreCheck {
 
   private void requireKeyspace() {
     List<Integer> ids =
-        SimClusterClient.withRetries(target.pd::keyspaces).stream()
+        SimClusterClient.withRetries(() -> target.runTool(0, (client, _) -> client.keyspaces()))
+            .stream()
             .filter(keyspace -> keyspace.getName().equals(Layout.KEYSPACE.getName()))
             .map(KeyspaceMeta::getId)
             .toList();
@@ -270,7 +256,7 @@ final class RestoreCheck {
           restore(target, List.of(backup), OptionalLong.empty(), random);
           Map<String, String> rows = reader.rows(table, 0);
           Sight taken = backup.sight();
-          long doneMillis = Math.max(taken.doneMillis(), target.world.wallMillis());
+          long doneMillis = Math.max(taken.doneMillis(), target.world().wallMillis());
           judge.sawRows(
               new Sight(
                   taken.view(), taken.readTs(), taken.doneTs(), taken.fromMillis(), doneMillis),

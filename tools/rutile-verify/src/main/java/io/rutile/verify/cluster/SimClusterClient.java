@@ -26,7 +26,6 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.region.RegionErrorException;
-import io.rutile.store.testing.SimCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +33,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * The backup and restore coordinators' client for a simulated cluster. Their hints to PD's
@@ -98,8 +96,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   @Override
   public List<Long> storeIds() {
-    SimCluster stores = cluster.world.cluster;
-    return IntStream.range(0, stores.size()).mapToObj(stores::storeId).toList();
+    return cluster.storeIds();
   }
 
   @Override
@@ -179,7 +176,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   @Override
   public Optional<io.rutile.proto.errorpb.Error> ingest(MultiIngestRequest request) {
     Context context = request.getContext();
-    return cluster.call(
+    return cluster.runOn(
         context.getPeer().getStoreId(),
         store ->
             Optional.ofNullable(
@@ -215,7 +212,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
     Context context = request.getContext();
     List<byte[]> keys =
         request.getSplitKeysList().stream().map(key -> KeyCodec.encode(key.toByteArray())).toList();
-    cluster.call(
+    cluster.runOn(
         context.getPeer().getStoreId(),
         store ->
             store
@@ -229,7 +226,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   @Override
   public void switchMode(long storeId, SwitchMode mode) {
-    cluster.call(
+    cluster.runOn(
         storeId,
         store -> {
           store.importer().admission().switchMode(mode);

@@ -13,7 +13,6 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * watch thread.
  */
 final class SimFeeds implements Feeds {
-  private static final long PAUSE_NANOS = 200 * SimWorld.MILLI;
+  private static final long PAUSE_NANOS = 200 * World.MILLI;
 
   /** A store has ended a watch permanently. */
   static final class Refusal extends RuntimeException {
@@ -35,24 +34,24 @@ final class SimFeeds implements Feeds {
 
   private record Id(long requestId, long regionId) {}
 
-  private record StoreStream(MovementStore store, Connection client, Map<Id, Listener> listeners) {}
+  private record StoreStream(long storeId, FeedStream client, Map<Id, Listener> listeners) {}
 
   private record Timer(long atNanos, Runnable task) {}
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
-  private final Map<Integer, StoreStream> streams = new TreeMap<>();
+  private final TableCluster cluster;
+  private final World world;
+  private final Map<Long, StoreStream> streams = new TreeMap<>();
   private final Queue<Timer> timers = new ArrayDeque<>();
 
-  SimFeeds(MovementCluster cluster) {
+  SimFeeds(TableCluster cluster) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
   }
 
   @Override
   public CompletableFuture<Leader> locate(byte[] key) {
-    RegionInfo region = world.placement.locate(KeyCodec.encodeBound(key));
-    return region != null && cluster.isReachable(world.cluster.indexOf(region.leaderStoreId()))
+    RegionInfo region = world.locate(KeyCodec.encodeBound(key));
+    return region != null && cluster.isReachable(region.leaderStoreId())
         ? CompletableFuture.completedFuture(new SimLeader(region))
         : pause(0).thenCompose(_ -> locate(key));
   }
@@ -74,13 +73,12 @@ final class SimFeeds implements Feeds {
     while (!timers.isEmpty() && timers.element().atNanos() <= world.now()) {
       timers.remove().task().run();
     }
-    for (int index : List.copyOf(streams.keySet())) {
-      StoreStream stream = Objects.requireNonNull(streams.get(index));
-      if (!world.cluster.isUp(index) || cluster.store(index) != stream.store()) {
-        streams.remove(index);
+    for (StoreStream stream : List.copyOf(streams.values())) {
+      if (stream.client().isBroken()) {
+        streams.remove(stream.storeId());
         List.copyOf(stream.listeners().values()).forEach(SimFeeds::retry);
-      } else if (cluster.isReachable(index)) {
-        Connection client = stream.client();
+      } else {
+        FeedStream client = stream.client();
         for (ChangeDataEvent message = client.poll(); message != null; message = client.poll()) {
           dispatch(stream.listeners(), message);
         }
@@ -124,10 +122,9 @@ final class SimFeeds implements Feeds {
     streams.values().forEach(stream -> stream.client().close());
   }
 
-  private StoreStream connect(int index) {
-    MovementStore store = cluster.store(index);
-    Connection client = store.feeds.connect(Connection.Kind.WATCH, () -> {});
-    return new StoreStream(store, client, new LinkedHashMap<>());
+  private StoreStream connect(long storeId) {
+    return new StoreStream(
+        storeId, cluster.openFeed(storeId, Connection.Kind.WATCH), new LinkedHashMap<>());
   }
 
   private final class SimLeader implements Leader {
@@ -160,9 +157,7 @@ final class SimFeeds implements Feeds {
     @Override
     public Feed subscribe(
         long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener) {
-      StoreStream stream =
-          streams.computeIfAbsent(
-              world.cluster.indexOf(region.leaderStoreId()), SimFeeds.this::connect);
+      StoreStream stream = streams.computeIfAbsent(region.leaderStoreId(), SimFeeds.this::connect);
       Id id = new Id(requestId, region.id());
       stream.listeners().put(id, listener);
       SimFeed feed = new SimFeed(stream, id, KeyCodec.encode(start));
@@ -188,11 +183,9 @@ final class SimFeeds implements Feeds {
     }
 
     void send(ChangeDataRequest.Builder request) {
-      if (cluster.running().anyMatch(stream.store()::equals)) {
-        stream
-            .client()
-            .request(request.setRequestId(id.requestId()).setRegionId(id.regionId()).build());
-      }
+      stream
+          .client()
+          .request(request.setRequestId(id.requestId()).setRegionId(id.regionId()).build());
     }
 
     @Override
@@ -210,9 +203,9 @@ final class SimFeeds implements Feeds {
 
     @Override
     public boolean hasMoved() {
-      RegionInfo region = world.placement.locate(start);
+      RegionInfo region = world.locate(start);
       return region != null
-          && (region.id() != id.regionId() || region.leaderStoreId() != stream.store().id());
+          && (region.id() != id.regionId() || region.leaderStoreId() != stream.storeId());
     }
 
     @Override

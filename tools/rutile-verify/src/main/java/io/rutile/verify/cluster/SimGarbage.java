@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * mix, or not at all.
  */
 final class SimGarbage {
-  private static final long CALLS_NANOS = 60 * SimWorld.SECOND;
+  private static final long CALLS_NANOS = 60 * World.SECOND;
 
   /** Thresholds at which any garbage triggers a compaction. */
   private static final GcSettings.CompactAt AT_ONCE = new GcSettings.CompactAt(1, 1, 1);
@@ -132,15 +132,15 @@ final class SimGarbage {
   }
 
   /** Starts a client that advances the safe point periodically. */
-  void startKeeper(SimWorld world, Clients clients, SplittableRandom random, long untilNanos) {
+  void startKeeper(World world, Clients clients, SplittableRandom random, Phase phase) {
     if (!isCollected()) {
       return;
     }
     world.start(
         "safe-point",
         self -> {
-          while (world.now() < untilNanos) {
-            self.sleep(random.nextLong(6 * SimWorld.SECOND));
+          while (phase.isActive()) {
+            self.sleep(random.nextLong(6 * World.SECOND));
             try {
               advance(world, self, clients);
             } catch (TxnCalls.GivenUp e) {
@@ -156,9 +156,9 @@ final class SimGarbage {
    *
    * @throws TxnCalls.GivenUp if a region does not respond
    */
-  void advance(SimWorld world, Fiber self, Clients clients) {
+  void advance(World world, Fiber self, Clients clients) {
     clients.settle(self);
-    long point = registry.limit(Math.min(oldestOpen(), world.placement.timestamp()) - 1);
+    long point = registry.limit(Math.min(oldestOpen(), world.timestamp()) - 1);
     if (!isCollected() || point <= safePoint) {
       return;
     }

@@ -7,6 +7,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.txn.request.RequestScope;
+import io.rutile.txn.storage.TxnKv;
 import io.rutile.txn.storage.TxnStorage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,9 +26,7 @@ import org.jspecify.annotations.Nullable;
  * deliberately go to another peer, or use stale region metadata, which exposes what a deposed
  * leader would return.
  */
-final class SimWorld {
-  static final long MILLI = 1_000_000L;
-  static final long SECOND = 1_000 * MILLI;
+final class SimWorld extends World {
 
   /** The timeout of one attempt. */
   private static final long ATTEMPT_NANOS = 4 * SECOND;
@@ -60,16 +59,9 @@ final class SimWorld {
 
   final SimCluster cluster;
   final SimPlacement placement;
-  final Probes probes;
-
-  /** The threads of all clients, on true time. */
-  final Fibers clients;
-
-  /** Clients that {@link #runToEnd} does not wait for. */
-  private final Fibers daemons;
 
   private final SimUpper[] uppers;
-  private final SplittableRandom random;
+
   private final double lostCalls;
   private final ArrayDeque<RegionInfo> remembered = new ArrayDeque<>();
   private Runnable onStep = () -> {};
@@ -81,22 +73,12 @@ final class SimWorld {
       SplittableRandom random,
       double lostCalls,
       Probes probes) {
+    super(cluster.clock(), random, probes);
     this.cluster = cluster;
     this.placement = placement;
     this.uppers = uppers;
-    this.random = random;
+
     this.lostCalls = lostCalls;
-    this.probes = probes;
-    this.clients = new Fibers("client", cluster.clock());
-    this.daemons = new Fibers("daemon", cluster.clock());
-  }
-
-  long now() {
-    return cluster.clock().monotonicNanos();
-  }
-
-  long wallMillis() {
-    return cluster.clock().wallMillis();
   }
 
   /** Called after every step of the simulation. */
@@ -104,47 +86,32 @@ final class SimWorld {
     onStep = check;
   }
 
-  void start(String name, Fiber.Body body) {
-    clients.start(name, body);
-  }
-
-  void startDaemon(String name, Fiber.Body body) {
-    daemons.start(name, body);
-  }
-
-  /** Runs until {@code untilNanos}. */
-  void run(long untilNanos) {
-    while (now() < untilNanos) {
-      stepOnce(untilNanos);
-    }
-  }
-
-  /** Runs until every client has finished. Returns false on a timeout. */
-  boolean runToEnd(long untilNanos) {
-    while (now() < untilNanos && !clients.isEmpty()) {
-      stepOnce(untilNanos);
-    }
-    return clients.isEmpty();
-  }
-
-  private void stepOnce(long latestNanos) {
-    boolean ran = clients.turn();
-    ran |= daemons.turn();
-    long wake = Math.min(clients.nextTurnNanos(), daemons.nextTurnNanos());
-    cluster.step(ran ? now() : Math.min(latestNanos, wake));
+  @Override
+  void advance(long untilNanos) {
+    cluster.step(untilNanos);
     onStep.run();
   }
 
-  /** Unwinds every fiber, of clients and of stores. */
-  void abandon() {
-    clients.abandon();
-    daemons.abandon();
-    Arrays.stream(uppers).forEach(SimUpper::abandon);
+  @Override
+  APIVersion api() {
+    return uppers[0].api();
   }
 
-  /** Returns true with a probability of one in {@code oneIn}. */
-  boolean chance(int oneIn) {
-    return random.nextInt(oneIn) == 0;
+  @Override
+  long timestamp() {
+    return placement.timestamp();
+  }
+
+  @Override
+  @Nullable RegionInfo locate(byte[] key) {
+    return placement.locate(key);
+  }
+
+  /** Unwinds every fiber, of clients and of stores. */
+  @Override
+  void abandon() {
+    super.abandon();
+    Arrays.stream(uppers).forEach(SimUpper::abandon);
   }
 
   /**
@@ -170,7 +137,7 @@ final class SimWorld {
       if (mayHave && !repeatable) {
         break;
       }
-      self.sleep(20 * MILLI + random.nextLong(400 * MILLI));
+      backOff(self);
     }
     return new Outcome<>(null, mayHave);
   }
@@ -183,9 +150,19 @@ final class SimWorld {
       Function<A, @Nullable Error> regionError) {
     A answer = attempt(self, key, true, request, regionError).answer();
     if (answer == null) {
-      self.sleep(20 * MILLI + random.nextLong(400 * MILLI));
+      backOff(self);
     }
     return answer;
+  }
+
+  @Override
+  <A> @Nullable A callTxnOnce(
+      Fiber self,
+      byte[] key,
+      BiFunction<TxnKv, Context, CompletionStage<A>> request,
+      Function<A, @Nullable Error> regionError) {
+    return callOnce(
+        self, key, (storage, context) -> request.apply(storage.txn(), context), regionError);
   }
 
   private <A> Outcome<A> attempt(
@@ -194,7 +171,7 @@ final class SimWorld {
       boolean repeatable,
       BiFunction<TxnStorage, Context, CompletionStage<A>> request,
       Function<A, @Nullable Error> regionError) {
-    RegionInfo where = locate(key);
+    RegionInfo where = route(key);
     Peer leader = where == null ? null : where.leader();
     if (where == null || leader == null || random.nextDouble() < lostCalls) {
       return new Outcome<>(null, false);
@@ -229,19 +206,8 @@ final class SimWorld {
     return new Outcome<>(null, error.hasUndeterminedResult());
   }
 
-  /** A request's context. In API V2, only the keys of keyspaces are sent with that version. */
-  Context context(RegionInfo region, Peer peer, byte[] key) {
-    boolean inKeyspace = uppers[0].api() == APIVersion.V2 && (key[0] == 'x' || key[0] == 'r');
-    return Context.newBuilder()
-        .setRegionId(region.id())
-        .setRegionEpoch(region.epoch())
-        .setPeer(peer)
-        .setApiVersion(inKeyspace ? APIVersion.V2 : APIVersion.V1)
-        .build();
-  }
-
   /** The key's region, from PD or from a stale cache; null if unknown. */
-  private @Nullable RegionInfo locate(byte[] key) {
+  private @Nullable RegionInfo route(byte[] key) {
     RegionInfo now = placement.locate(key);
     if (now != null && now != remembered.peekLast()) {
       remembered.add(now);

@@ -45,7 +45,7 @@ import java.util.function.Function;
 
 /** One attempt to read a {@link Slice} from one replica, by any of the read RPCs. */
 record SliceReads(
-    MovementCluster cluster, Slice slice, Context context, long readTs, SplittableRandom random) {
+    TableCluster cluster, Slice slice, Context context, long readTs, SplittableRandom random) {
   private static final int DAG = 103;
   private static final int CHECKSUM = 105;
   private static final int COLUMN = 2;
@@ -180,7 +180,7 @@ record SliceReads(
     }
     Response response = serve(request);
     if (response.getIsCacheHit()) {
-      cluster.world.probes.hit("query served from the cache");
+      cluster.world().probes.hit("query served from the cache");
       response = Objects.requireNonNull(cached).response();
     } else if (response.getCanBeCached() && response.getCacheLastVersion() > 0) {
       cache.entries.put(key, new QueryCache.Entry(readTs, response));
@@ -232,7 +232,7 @@ record SliceReads(
 
   private Response serve(Request.Builder request) {
     Request built = request.build();
-    Response response = call(store -> store.coprocessor().serve(built));
+    Response response = call(store -> store.query(built));
     failOn(response.hasLocked(), KeyError.newBuilder().setLocked(response.getLocked()).build());
     String error = response.getOtherError();
     failOn(!error.isEmpty(), KeyError.newBuilder().setAbort(error).build());
@@ -262,7 +262,7 @@ record SliceReads(
     return rows;
   }
 
-  private <R extends Message> R call(Function<MovementStore, CompletionStage<R>> request) {
+  private <R extends Message> R call(Function<StoreApi, CompletionStage<R>> request) {
     R response = cluster.callStore(context.getPeer().getStoreId(), request);
     failOn(Responses.hasRegionError(response), KeyError.getDefaultInstance());
     String error = Responses.errorText(response);

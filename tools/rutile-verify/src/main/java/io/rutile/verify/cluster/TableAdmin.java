@@ -17,10 +17,10 @@ import java.util.function.Consumer;
  * deletions and restores. After each change it reads the table in every way.
  */
 final class TableAdmin {
-  private static final long INTERVAL_NANOS_MAX = 20 * SimWorld.SECOND;
-  private static final long PAUSE_NANOS_MAX = 6 * SimWorld.SECOND;
+  private static final long INTERVAL_NANOS_MAX = 20 * World.SECOND;
+  private static final long PAUSE_NANOS_MAX = 6 * World.SECOND;
 
-  private final MovementCluster cluster;
+  private final TableCluster cluster;
   private final History history;
   private final TableWriters writers;
   private final TableReader reader;
@@ -28,7 +28,7 @@ final class TableAdmin {
   private final SplittableRandom random;
 
   TableAdmin(
-      MovementCluster cluster,
+      TableCluster cluster,
       History history,
       TableWriters writers,
       TableReader reader,
@@ -42,19 +42,21 @@ final class TableAdmin {
     this.random = random;
   }
 
-  void start(long untilNanos) {
+  void start(Phase phase) {
     List<Consumer<Table>> changes = new ArrayList<>(List.of(this::flashBack));
     if (random.nextInt(3) > 0) {
       changes.addAll(
           Draws.someOf(random, List.of(this::ingest, this::deleteRange, this::restore), 2));
     }
-    cluster.world.start(
-        "admin",
-        self -> {
-          while (self.sleepBefore(random.nextLong(INTERVAL_NANOS_MAX), untilNanos)) {
-            change(Draws.oneOf(random, changes), anyTable());
-          }
-        });
+    cluster
+        .world()
+        .start(
+            "admin",
+            self -> {
+              while (phase.sleep(random.nextLong(INTERVAL_NANOS_MAX))) {
+                change(Draws.oneOf(random, changes), anyTable());
+              }
+            });
   }
 
   /** Picks one of TiDB's tables about half of the time. Every replica must have caught up. */
@@ -91,7 +93,7 @@ final class TableAdmin {
 
   private void flashBack(Table table) {
     if (random.nextBoolean() && writers.abandonLock(random, table)) {
-      cluster.world.probes.hit("flashback over a lock");
+      cluster.world().probes.hit("flashback over a lock");
     }
     new TableFlashback(cluster, history).run(table, random);
   }
@@ -113,10 +115,10 @@ final class TableAdmin {
     deleteRange(table);
     backUp();
     Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
-    long fromTs = cluster.world.placement.timestamp();
+    long fromTs = cluster.world().timestamp();
     RestoreCheck.restore(cluster, List.of(backup), OptionalLong.empty(), random);
     Map<String, Optional<String>> rows = new TreeMap<>();
     table.keys().forEach(key -> rows.put(key, history.valueAt(key, backup.sight().readTs())));
-    history.add(Change.RESTORE, fromTs, cluster.world.placement.timestamp(), rows);
+    history.add(Change.RESTORE, fromTs, cluster.world().timestamp(), rows);
   }
 }

@@ -3,7 +3,6 @@ package io.rutile.verify.cluster;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
-import io.rutile.store.testing.SimCluster;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.History;
 import java.util.Map;
@@ -14,10 +13,10 @@ import java.util.TreeMap;
  * Deletes all versions of a table, bypassing transactions. The caller must have exclusive use of
  * the table.
  */
-record TableDeletions(MovementCluster cluster, History history) {
+record TableDeletions(TableCluster cluster, History history) {
   /** Deletes through Raft, region by region. */
   void deleteRange(Table table) {
-    long fromTs = cluster.world.placement.timestamp();
+    long fromTs = cluster.world().timestamp();
     cluster.forEachRegion(
         table,
         slice -> {
@@ -28,26 +27,24 @@ record TableDeletions(MovementCluster cluster, History history) {
                   .setEndKey(ByteString.copyFrom(slice.end()))
                   .build();
           return Responses.succeeded(
-              cluster.callLeader(slice, store -> store.deletions().deleteRange(request)));
+              cluster.callLeader(slice, store -> store.deleteRange(request)));
         });
     record(Change.DELETE_RANGE, table, fromTs);
   }
 
   /** Deletes store by store. No replica may lag, or it would apply older writes afterwards. */
   void destroyRange(Table table) {
-    SimCluster stores = cluster.world.cluster;
-    stores.allowDifferentReplicas();
-    long fromTs = cluster.world.placement.timestamp();
+
+    long fromTs = cluster.world().timestamp();
     UnsafeDestroyRangeRequest request =
         UnsafeDestroyRangeRequest.newBuilder()
             .setStartKey(ByteString.copyFrom(table.range().start()))
             .setEndKey(ByteString.copyFrom(table.range().end()))
             .build();
-    for (int i = 0; i < stores.size(); i++) {
+    for (long storeId : cluster.storeIds()) {
       while (!Responses.succeeded(
-          cluster.callStore(
-              stores.storeId(i), store -> store.deletions().unsafeDestroyRange(request)))) {
-        Fiber.current().sleep(SimWorld.SECOND);
+          cluster.callStore(storeId, store -> store.unsafeDestroyRange(request)))) {
+        Fiber.current().sleep(World.SECOND);
       }
     }
     record(table.belongsToTidb() ? Change.DROP_TABLE : Change.DESTROY_RANGE, table, fromTs);
@@ -56,6 +53,6 @@ record TableDeletions(MovementCluster cluster, History history) {
   private void record(Change change, Table table, long fromTs) {
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, Optional.empty()));
-    history.add(change, fromTs, cluster.world.placement.timestamp(), writes);
+    history.add(change, fromTs, cluster.world().timestamp(), writes);
   }
 }

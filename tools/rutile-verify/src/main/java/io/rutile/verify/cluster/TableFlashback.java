@@ -22,15 +22,15 @@ import java.util.TreeMap;
  * them. Each request is retried through faults until it succeeds.
  */
 final class TableFlashback {
-  private static final long PAUSE_NANOS_MAX = 2 * SimWorld.SECOND;
+  private static final long PAUSE_NANOS_MAX = 2 * World.SECOND;
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final History history;
 
-  TableFlashback(MovementCluster cluster, History history) {
+  TableFlashback(TableCluster cluster, History history) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.history = history;
   }
 
@@ -38,9 +38,9 @@ final class TableFlashback {
   void run(Table table, SplittableRandom random) {
     long version = anyVersion(table, random);
     cluster.garbage.begin(version);
-    long startTs = world.placement.timestamp();
+    long startTs = world.timestamp();
     cluster.forEachRegion(table, slice -> prepare(slice, version, startTs));
-    long commitTs = world.placement.timestamp();
+    long commitTs = world.timestamp();
     Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
     cluster.forEachRegion(table, slice -> finish(slice, version, startTs, commitTs));
     Map<String, Optional<String>> writes = new TreeMap<>();
@@ -64,8 +64,8 @@ final class TableFlashback {
       }
     }
     return times.isEmpty()
-        ? world.placement.timestamp()
-        : Math.min(world.placement.timestamp(), Draws.oneOf(random, times));
+        ? world.timestamp()
+        : Math.min(world.timestamp(), Draws.oneOf(random, times));
   }
 
   private boolean prepare(Slice slice, long version, long startTs) {

@@ -3,7 +3,6 @@ package io.rutile.verify.cluster;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.importer.ImportException;
-import io.rutile.importer.PairWriter;
 import io.rutile.proto.importsstpb.Pair;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SSTMeta;
@@ -34,8 +33,8 @@ final class TableImport {
   private TableImport() {}
 
   /** The caller must have exclusive use of the table. */
-  static void run(MovementCluster cluster, History history, Table table, SplittableRandom random) {
-    long commitTs = cluster.world.placement.timestamp();
+  static void run(TableCluster cluster, History history, Table table, SplittableRandom random) {
+    long commitTs = cluster.world().timestamp();
     cluster.garbage.begin(commitTs);
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, Table.anyValue(random, key)));
@@ -49,14 +48,9 @@ final class TableImport {
               slice,
               slice.keys(),
               random,
-              (store, meta) -> {
-                try (PairWriter<WriteBatch> writer = store.importer().write(meta, context)) {
-                  writer.write(batch);
-                  return writer.finish();
-                }
-              });
+              (store, meta) -> store.writeSst(meta, context, batch));
         });
-    history.add(Change.INGEST, commitTs, cluster.world.placement.timestamp(), writes);
+    history.add(Change.INGEST, commitTs, cluster.world().timestamp(), writes);
     cluster.garbage.end(commitTs);
   }
 
@@ -80,11 +74,11 @@ final class TableImport {
    * @param write writes the files on a store
    */
   static boolean ingest(
-      MovementCluster cluster,
+      TableCluster cluster,
       Slice slice,
       List<String> keys,
       SplittableRandom random,
-      BiFunction<MovementStore, SSTMeta, List<SSTMeta>> write) {
+      BiFunction<StoreApi, SSTMeta, List<SSTMeta>> write) {
     if (keys.isEmpty()) {
       return true;
     }
@@ -100,8 +94,7 @@ final class TableImport {
     } catch (ImportException e) {
       return false; // That replica has another epoch, or a full disk.
     }
-    return cluster.callLeader(
-        slice, store -> store.importer().ingest(context, files).thenApply(Objects::isNull));
+    return cluster.callLeader(slice, store -> store.ingest(context, files));
   }
 
   private static SSTMeta meta(

@@ -27,29 +27,29 @@ final class TableReader {
   private static final List<View> VIEWS =
       Stream.concat(RPCS.stream(), Stream.of(View.FOLLOWER_READ, View.STALE_READ)).toList();
 
-  private static final long PAUSE_NANOS_MAX = 600 * SimWorld.MILLI;
-  private static final long READ_NANOS = 5 * SimWorld.SECOND;
+  private static final long PAUSE_NANOS_MAX = 600 * World.MILLI;
+  private static final long READ_NANOS = 5 * World.SECOND;
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final History history;
   private final Judge judge;
   private final SplittableRandom random;
   private final SliceReads.QueryCache cache = new SliceReads.QueryCache();
 
-  TableReader(MovementCluster cluster, History history, Judge judge, SplittableRandom random) {
+  TableReader(TableCluster cluster, History history, Judge judge, SplittableRandom random) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.history = history;
     this.judge = judge;
     this.random = random;
   }
 
-  void start(long untilNanos) {
+  void start(Phase phase) {
     world.start(
         "reader",
         self -> {
-          while (self.sleepBefore(random.nextLong(PAUSE_NANOS_MAX), untilNanos)) {
+          while (phase.sleep(random.nextLong(PAUSE_NANOS_MAX))) {
             Table table = Draws.oneOf(random, cluster.layout.tables());
             read(Draws.oneOf(random, VIEWS), table, anyTimestamp(table));
           }
@@ -58,7 +58,7 @@ final class TableReader {
 
   /** Reads the present state of a table once in each way. */
   void readEveryWay(Table table) {
-    long now = world.placement.timestamp();
+    long now = world.timestamp();
     cluster.garbage.begin(now);
     VIEWS.forEach(view -> read(view, table, now));
     cluster.garbage.end(now);
@@ -71,15 +71,15 @@ final class TableReader {
 
   /** Fills the query cache, so that the next query can hit it. */
   void fillCache(Table table) {
-    read(View.CACHED_QUERY, table, world.placement.timestamp());
+    read(View.CACHED_QUERY, table, world.timestamp());
   }
 
   /** Scans a table without giving up. The cluster must be healthy. */
   void verify(Table table) {
-    long readTs = world.placement.timestamp();
+    long readTs = world.timestamp();
     long fromMillis = world.wallMillis();
     Map<String, String> rows = rows(table, readTs);
-    long doneTs = world.placement.timestamp();
+    long doneTs = world.timestamp();
     judge.sawRows(
         new Sight(View.SCAN, readTs, doneTs, fromMillis, world.wallMillis()), table.keys(), rows);
   }
@@ -89,7 +89,7 @@ final class TableReader {
    * with {@code gc.retention}.
    */
   private long anyTimestamp(Table table) {
-    long now = world.placement.timestamp();
+    long now = world.timestamp();
     SimGarbage garbage = cluster.garbage;
     long oldest = garbage.hasRetention() && random.nextInt(4) == 0 ? 0 : garbage.safePoint();
     List<Long> changes =
@@ -151,11 +151,10 @@ final class TableReader {
     if (keys.isEmpty()) {
       return;
     }
-    long readTs = reads.slice().table().raw() ? world.placement.timestamp() : reads.readTs();
+    long readTs = reads.slice().table().raw() ? world.timestamp() : reads.readTs();
     long fromMillis = world.wallMillis();
     Function<View, Sight> sight =
-        seen ->
-            new Sight(seen, readTs, world.placement.timestamp(), fromMillis, world.wallMillis());
+        seen -> new Sight(seen, readTs, world.timestamp(), fromMillis, world.wallMillis());
     if (rpc == View.CHECKSUM) {
       Checksum sum = reads.checksum();
       judge.sawChecksum(sight.apply(view), keys, sum);

@@ -39,8 +39,8 @@ final class TableTxn {
           Change.PIPELINED,
           Change.LARGE_TRANSACTION);
 
-  private static final long TXN_NANOS = 15 * SimWorld.SECOND;
-  private static final long PAUSE_NANOS_MAX = 1500 * SimWorld.MILLI;
+  private static final long TXN_NANOS = 15 * World.SECOND;
+  private static final long PAUSE_NANOS_MAX = 1500 * World.MILLI;
   private static final long LOCK_TTL_MILLIS = 3_000;
   private static final int KEYS_MAX = 3;
   private static final int GENERATIONS_MAX = 3;
@@ -49,8 +49,8 @@ final class TableTxn {
   final Table table;
   final long startTs;
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final SplittableRandom random;
   private final Change protocol;
   private final TxnCalls calls;
@@ -70,14 +70,14 @@ final class TableTxn {
    * @param keys the keys to choose from
    */
   TableTxn(
-      MovementCluster cluster,
+      TableCluster cluster,
       SplittableRandom random,
       Change protocol,
       Table table,
       List<String> keys,
       long startTs) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.random = random;
     this.protocol = protocol;
     this.table = table;
@@ -202,7 +202,7 @@ final class TableTxn {
   }
 
   private long ttlMillis() {
-    return TimeStamp.physicalMillis(world.placement.timestamp())
+    return TimeStamp.physicalMillis(world.timestamp())
         - TimeStamp.physicalMillis(startTs)
         + LOCK_TTL_MILLIS;
   }
@@ -222,7 +222,7 @@ final class TableTxn {
 
   private void lock(String key, Op op) {
     while (true) {
-      forUpdateTs = world.placement.timestamp();
+      forUpdateTs = world.timestamp();
       PessimisticLockRequest.Builder request =
           PessimisticLockRequest.newBuilder()
               .addMutations(Mutation.newBuilder().setOp(op).setKey(Latin1.wire(key)))
@@ -289,7 +289,7 @@ final class TableTxn {
    * resolved ts advance.
    */
   private void keepAlive() {
-    long minCommitTs = protocol == Change.PIPELINED ? world.placement.timestamp() : 0;
+    long minCommitTs = protocol == Change.PIPELINED ? world.timestamp() : 0;
     TxnHeartBeatRequest.Builder request =
         TxnHeartBeatRequest.newBuilder()
             .setPrimaryLock(Latin1.wire(primary()))
@@ -314,6 +314,6 @@ final class TableTxn {
   private void broadcast(TxnStatus.Builder status) {
     BroadcastTxnStatusRequest request =
         BroadcastTxnStatusRequest.newBuilder().addTxnStatus(status.setStartTs(startTs)).build();
-    cluster.running().forEach(store -> store.txn().broadcastTxnStatus(request));
+    cluster.broadcast(request);
   }
 }

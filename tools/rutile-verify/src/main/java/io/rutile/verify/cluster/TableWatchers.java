@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * and one on a part of each table. When a watch ends with an error, its application starts over.
  */
 final class TableWatchers {
-  private static final long POLL_NANOS_MAX = 400 * SimWorld.MILLI;
-  private static final long RESTART_NANOS_MAX = 4 * SimWorld.SECOND;
+  private static final long POLL_NANOS_MAX = 400 * World.MILLI;
+  private static final long RESTART_NANOS_MAX = 4 * World.SECOND;
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final Judge judge;
   private final SplittableRandom random;
   private final SimFeeds feeds;
@@ -40,9 +40,9 @@ final class TableWatchers {
   private final List<Watcher> watchers = new ArrayList<>();
   private boolean closed;
 
-  TableWatchers(MovementCluster cluster, Judge judge, SplittableRandom random) {
+  TableWatchers(TableCluster cluster, Judge judge, SplittableRandom random) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.judge = judge;
     this.random = random;
     this.feeds = new SimFeeds(cluster);
@@ -63,7 +63,7 @@ final class TableWatchers {
           while (!closed) {
             feeds.poll();
             if (world.now() >= tickNanos) {
-              tickNanos = world.now() + SimWorld.SECOND;
+              tickNanos = world.now() + World.SECOND;
               group.tick();
             }
             watchers.forEach(Watcher::consume);
@@ -123,7 +123,7 @@ final class TableWatchers {
 
     void consume() {
       if (watch == null && world.now() >= restartNanos) {
-        open(world.placement.timestamp());
+        open(world.timestamp());
       }
       if (watch == null) {
         return;
@@ -151,6 +151,9 @@ final class TableWatchers {
               Latin1.text(change.key()),
               change.commitTs(),
               Optional.ofNullable(change.value()).map(Latin1::text));
+      if (cluster.isForeign(delivery.key())) {
+        return;
+      }
       require(
           delivery.commitTs() > fromTs
               && (delivered.isEmpty() || delivered.getLast().commitTs() <= delivery.commitTs())
@@ -166,7 +169,7 @@ final class TableWatchers {
         require(cluster.garbage.safePoint() > checkpoint, "a watch ended early: " + error);
         judge.refused(Change.GC_PAST_READER, View.WATCH);
       } else {
-        long now = world.placement.timestamp();
+        long now = world.timestamp();
         judge.refusedAcrossBulkChange(View.WATCH, tableKeys, checkpoint, now, now, error);
       }
       end();

@@ -10,34 +10,34 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
- * The transactional clients of {@link DataMovementSim}. They commit, roll back, or die and leave
+ * The transactional clients of a {@link TableWorkload}. They commit, roll back, or die and leave
  * locks behind. Each commit is recorded in the {@link History}; an undetermined one is recorded
  * once its primary key has been checked.
  */
 final class TableWriters implements SimGarbage.Clients {
-  private static final long CALL_NANOS = 15 * SimWorld.SECOND;
-  private static final long PAUSE_NANOS_MAX = SimWorld.SECOND;
+  private static final long CALL_NANOS = 15 * World.SECOND;
+  private static final long PAUSE_NANOS_MAX = World.SECOND;
 
-  private final MovementCluster cluster;
-  private final SimWorld world;
+  private final TableCluster cluster;
+  private final World world;
   private final SimGarbage garbage;
   private final History history;
   private final List<TableTxn> undetermined = new ArrayList<>();
   private final List<Table> inUse = new ArrayList<>();
   private final Set<Table> claimed = new HashSet<>();
 
-  TableWriters(MovementCluster cluster, History history) {
+  TableWriters(TableCluster cluster, History history) {
     this.cluster = cluster;
-    this.world = cluster.world;
+    this.world = cluster.world();
     this.garbage = cluster.garbage;
     this.history = history;
   }
 
-  void start(int id, SplittableRandom random, long untilNanos) {
+  void start(int id, SplittableRandom random, Phase phase) {
     world.start(
         "writer-" + id,
         self -> {
-          while (world.now() < untilNanos) {
+          while (phase.isActive()) {
             Table table = Draws.oneOf(random, cluster.layout.txnTables());
             if (!claimed.contains(table)) {
               write(random, table);
@@ -48,7 +48,7 @@ final class TableWriters implements SimGarbage.Clients {
   }
 
   private void write(SplittableRandom random, Table table) {
-    long startTs = world.placement.timestamp();
+    long startTs = world.timestamp();
     inUse.add(table);
     garbage.begin(startTs);
     switch (random.nextInt(10)) {
@@ -114,7 +114,7 @@ final class TableWriters implements SimGarbage.Clients {
   boolean abandonLock(SplittableRandom random, Table table) {
     List<String> key = List.of(Draws.oneOf(random, table.keys()));
     try {
-      twoPhases(random, table, key, world.placement.timestamp()).prewrite();
+      twoPhases(random, table, key, world.timestamp()).prewrite();
       return true;
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
       return false;
@@ -147,7 +147,7 @@ final class TableWriters implements SimGarbage.Clients {
       settle(self, txn -> txn.table.equals(table));
       TxnCalls calls = new TxnCalls(world, self);
       for (String key : table.keys()) {
-        calls.resolveAll(key, world.placement.timestamp(), world.now() + CALL_NANOS);
+        calls.resolveAll(key, world.timestamp(), world.now() + CALL_NANOS);
       }
       return true;
     } catch (TxnCalls.GivenUp e) {

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The RPCs with which a simulated client commits transactions and resolves locks. */
 final class TxnCalls {
-  private static final long LOCK_WAIT_NANOS = 500 * SimWorld.MILLI;
+  private static final long LOCK_WAIT_NANOS = 500 * World.MILLI;
   private static final int NEWEST_ONE_IN = 12;
 
   /** The client timed out, and does not know the outcome. */
@@ -56,10 +56,10 @@ final class TxnCalls {
     }
   }
 
-  private final SimWorld world;
+  private final World world;
   private final Fiber self;
 
-  TxnCalls(SimWorld world, Fiber self) {
+  TxnCalls(World world, Fiber self) {
     this.world = world;
     this.self = self;
   }
@@ -107,7 +107,7 @@ final class TxnCalls {
   boolean inOneRegion(Collection<String> keys) {
     Set<Long> regions = new HashSet<>();
     for (String key : keys) {
-      RegionInfo where = world.placement.locate(regionKey(key));
+      RegionInfo where = world.locate(regionKey(key));
       if (where == null) {
         return false;
       }
@@ -136,11 +136,10 @@ final class TxnCalls {
     if (world.now() >= untilNanos) {
       throw new GivenUp();
     }
-    return world.callOnce(
+    return world.callTxnOnce(
         self,
         regionKey(Latin1.text(request.getMutations(0).getKey())),
-        (storage, context) ->
-            storage.txn().prewrite(request.toBuilder().setContext(context).build()),
+        (txn, context) -> txn.prewrite(request.toBuilder().setContext(context).build()),
         a -> a.hasRegionError() ? a.getRegionError() : null);
   }
 
@@ -263,7 +262,7 @@ final class TxnCalls {
     if (lock.getSharedLockInfosCount() > 0) {
       return lock.getSharedLockInfosList().stream().allMatch(one -> resolve(one, untilNanos));
     }
-    long current = world.placement.timestamp();
+    long current = world.timestamp();
     String primary = Latin1.text(lock.getPrimaryLock());
     CheckTxnStatusResponse status =
         status(primary, lock.getLockVersion(), current, false, untilNanos);
@@ -309,7 +308,7 @@ final class TxnCalls {
     CheckTxnStatusRequest.Builder request =
         checkOf(Latin1.text(lock.getPrimaryLock()), lock.getLockVersion())
             .setCallerStartTs(readTs)
-            .setCurrentTs(world.placement.timestamp());
+            .setCurrentTs(world.timestamp());
     return lock.getMinCommitTs() != 0
         && !lock.getUseAsyncCommit()
         && check(request, untilNanos).getAction() == Action.MinCommitTSPushed;
@@ -413,19 +412,12 @@ final class TxnCalls {
       long untilNanos,
       BiFunction<TxnKv, Context, CompletionStage<A>> request,
       Function<A, @Nullable Error> regionError) {
-    A answer =
-        world
-            .call(
-                self,
-                regionKey(key),
-                untilNanos,
-                true,
-                (storage, context) -> request.apply(storage.txn(), context),
-                regionError)
-            .answer();
-    if (answer == null) {
-      throw new GivenUp();
+    while (world.now() < untilNanos) {
+      A response = world.callTxnOnce(self, regionKey(key), request, regionError);
+      if (response != null) {
+        return response;
+      }
     }
-    return answer;
+    throw new GivenUp();
   }
 }

@@ -1,0 +1,182 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.backup.coordinator.ClusterClient;
+import io.rutile.backup.coordinator.CoordinatorContext;
+import io.rutile.backup.log.LogAdmin;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.cdc.Connection;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated or real cluster, as the clients of a {@link TableWorkload} see it. */
+abstract class TableCluster {
+  /** Far longer than a cluster needs to recover once the faults stop. */
+  static final long CALM_NANOS = 600 * World.SECOND;
+
+  static final long CALL_NANOS = 15 * World.SECOND;
+
+  private static final long RETRY_NANOS = 300 * World.MILLI;
+
+  final Layout layout;
+  final SimGarbage garbage;
+
+  /** Unsafe recovery can bring back locks that then commit below a resolved ts. */
+  boolean hasLostStores;
+
+  TableCluster(Layout layout, SplittableRandom random, Probes probes) {
+    this.layout = layout;
+    garbage = new SimGarbage(random.split(), probes);
+    if (random.nextBoolean()) {
+      garbage.enableRetention();
+    }
+  }
+
+  abstract World world();
+
+  abstract List<Long> storeIds();
+
+  /** Returns false if the store is known to be down or paused. */
+  abstract boolean isReachable(long storeId);
+
+  /**
+   * Calls a store with a handler that may block.
+   *
+   * @throws SimRpc.Unavailable if no response arrives
+   */
+  abstract <A> A call(long storeId, Function<StoreApi, A> handler);
+
+  /** Sends the request to every store, without waiting for responses. */
+  abstract void broadcast(BroadcastTxnStatusRequest request);
+
+  abstract FeedStream openFeed(long storeId, Connection.Kind kind);
+
+  /** A folder in the external storage, which a restore's source and target share. */
+  abstract StorageBackend location(String folder);
+
+  /** Reads a file of the external storage without faults. Returns null if it does not exist. */
+  abstract byte @Nullable [] peek(String path);
+
+  /** Runs a backup or restore tool against this cluster. */
+  abstract <T> T runTool(long seed, BiFunction<ClusterClient, CoordinatorContext, T> tool);
+
+  abstract <T> T runLogAdmin(Function<LogAdmin, T> command);
+
+  /** The highest safe point that GC has announced. PD accepts no service safe point below it. */
+  abstract long announcedSafePoint();
+
+  /** Lets GC pass all service safe points from now on, as after a long outage of their owners. */
+  abstract void expireHolds();
+
+  /** Whether a key belongs to another workload that shares the cluster. */
+  boolean isForeign(String key) {
+    return false;
+  }
+
+  /** Runs a client to completion, and fails on a timeout. */
+  void run(String name, Fiber.Body client) {
+    AtomicBoolean done = new AtomicBoolean();
+    world()
+        .start(
+            name,
+            self -> {
+              client.run(self);
+              done.set(true);
+            });
+    runUntil(done::get, () -> name + " does not finish");
+  }
+
+  void runUntil(BooleanSupplier condition, Supplier<String> otherwise) {
+    long deadline = world().now() + CALM_NANOS;
+    while (!condition.getAsBoolean()) {
+      if (world().now() >= deadline) {
+        throw new ClusterViolation(otherwise.get());
+      }
+      world().run(world().now() + RETRY_NANOS);
+    }
+  }
+
+  /**
+   * Runs a step on each region of a table, retrying until it returns true.
+   *
+   * @param step may throw {@link SimRpc.Unavailable}
+   */
+  void forEachRegion(Table table, Predicate<Slice> step) {
+    forEachRegion(table, Long.MAX_VALUE, step);
+  }
+
+  /** Like {@link #forEachRegion(Table, Predicate)}, but gives up at a deadline. */
+  void forEachRegion(Table table, long untilNanos, Predicate<Slice> step) {
+    byte[] from = table.range().start();
+    while (Bytes.compare(from, table.range().end()) < 0 && world().now() < untilNanos) {
+      Slice slice = sliceFrom(table, from);
+      if (slice != null && succeeds(step, slice)) {
+        from = slice.end();
+      } else {
+        Fiber.current().sleep(RETRY_NANOS);
+      }
+    }
+  }
+
+  private @Nullable Slice sliceFrom(Table table, byte[] start) {
+    boolean encoded = !table.raw() || layout.api() == APIVersion.V2;
+    RegionInfo region = world().locate(encoded ? KeyCodec.encode(start) : start);
+    if (region == null) {
+      return null;
+    }
+    byte[] end = encoded ? KeyCodec.decodeBound(region.endKey()) : region.endKey();
+    Context context = world().context(region, Objects.requireNonNull(region.leader()), start);
+    return new Slice(table, region, context, start, Bytes.smallerEnd(end, table.range().end()));
+  }
+
+  private static boolean succeeds(Predicate<Slice> step, Slice slice) {
+    try {
+      return step.test(slice);
+    } catch (SimRpc.Unavailable e) {
+      return false;
+    }
+  }
+
+  /** A client's call to the leader of a slice's region. */
+  <A> A callLeader(Slice slice, Function<StoreApi, CompletionStage<A>> request) {
+    return callStore(slice.region().leaderStoreId(), request);
+  }
+
+  /** A client's call to a store. */
+  <A> A callStore(long storeId, Function<StoreApi, CompletionStage<A>> request) {
+    return call(storeId, store -> store.join(request.apply(store)));
+  }
+
+  /** Resolves a lock as a client does; false while its transaction is alive. Any fiber may call. */
+  boolean resolve(LockInfo lock) {
+    return onLock(calls -> calls.resolve(lock, world().now() + CALL_NANOS));
+  }
+
+  /** See {@link TxnCalls#push}. */
+  boolean push(LockInfo lock, long readTs) {
+    return onLock(calls -> calls.push(lock, readTs, world().now() + CALL_NANOS));
+  }
+
+  private boolean onLock(Predicate<TxnCalls> step) {
+    try {
+      return step.test(new TxnCalls(world(), Fiber.current()));
+    } catch (TxnCalls.GivenUp e) {
+      throw new SimRpc.Unavailable("the region of a lock");
+    }
+  }
+}

@@ -1,0 +1,250 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
+import io.rutile.proto.cdcpb.ChangeDataRequest.KvAPI;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.Version;
+import io.rutile.verify.pairs.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+
+/**
+ * The clients that combine every way to change data with every way to see it. Writers record the
+ * {@link History}. Readers, feeds, watches and restores report what they see to the {@link Judge},
+ * which checks it against the {@link PairTable}. Owned by the thread that runs the {@link World}.
+ */
+final class TableWorkload {
+  private static final int WRITERS = 4;
+
+  final History history = new History();
+  final Judge judge = new Judge(history);
+  final BackupOperator backups;
+
+  private final TableCluster source;
+  private final World world;
+  private final Layout layout;
+  private final SplittableRandom random;
+  private final List<FeedConsumer> feeds = new ArrayList<>();
+  private final TableWriters writers;
+  private final List<RawWriter> rawWriters;
+  private final TableReader reader;
+  private final TableWatchers watchers;
+  private final TableAdmin admin;
+  private long firstTs;
+  private long lossTs;
+
+  /**
+   * @param logCheckpoint the largest checkpoint in the log backup's storage, or 0
+   */
+  TableWorkload(TableCluster source, LongSupplier logCheckpoint, SplittableRandom random) {
+    this.source = source;
+    this.world = source.world();
+    this.layout = source.layout;
+    this.random = random;
+    writers = new TableWriters(source, history);
+    rawWriters =
+        layout.rawTables().stream()
+            .map(table -> new RawWriter(source, history, table, random.split()))
+            .toList();
+    reader = new TableReader(source, history, judge, random.split());
+    watchers = new TableWatchers(source, judge, random.split());
+    backups = new BackupOperator(source, judge, logCheckpoint, random.split());
+    admin = new TableAdmin(source, history, writers, reader, backups, random.split());
+    source.garbage.onDropped(() -> history.addGcRun(source.garbage.safePoint(), world.timestamp()));
+  }
+
+  /** Starts the feeds, watches, writers and the reader. The cluster must be healthy. */
+  void startClients(Phase phase) {
+    if (layout.api() == APIVersion.V2) {
+      source.run(
+          "creating a keyspace",
+          _ ->
+              source.runTool(
+                  0,
+                  (client, _) -> {
+                    client.createKeyspace(Layout.KEYSPACE);
+                    return true;
+                  }));
+    }
+    firstTs = world.timestamp();
+    if (layout.hasTransactions()) {
+      feeds.add(startFeed(KvAPI.TiDB, world.timestamp(), phase));
+    }
+    if (layout.api() == APIVersion.V2) {
+      feeds.add(startFeed(KvAPI.RawKV, world.timestamp(), phase));
+    }
+    watchers.start();
+    startWriters(phase);
+    reader.start(phase);
+  }
+
+  /** Starts backups, changes of whole tables, and GC. The cluster must be healthy. */
+  void startOperators(Phase phase) {
+    source.run("the first backup", _ -> backups.begin());
+    backups.start(phase);
+    if (layout.hasTransactions()) {
+      admin.start(phase);
+    }
+    source.garbage.startKeeper(world, writers, random.split(), phase);
+  }
+
+  /**
+   * Destroys a table, if there is one. The clients must have finished.
+   *
+   * @param awaitReplicas waits until no replica lags
+   */
+  void destroyTable(Runnable awaitReplicas) {
+    if (layout.hasTransactions()) {
+      drain();
+      // Wait for the log backup first, as TiDB's GC does.
+      backups.awaitCheckpoint(world.timestamp());
+      awaitReplicas.run();
+      source.run("destroying a table", _ -> admin.destroyTable());
+    }
+  }
+
+  /** Completes the history before stores are lost. The clients must have finished. */
+  void beforeLoss() {
+    drain();
+    source.run("the last queries", _ -> layout.txnTables().forEach(reader::fillCache));
+    feeds.forEach(FeedConsumer::onLoss);
+    lossTs = world.timestamp();
+    source.hasLostStores = true;
+  }
+
+  /**
+   * After unsafe recovery, each key may have any earlier value, or none. The first read determines
+   * which value it has, and every other view must agree with that read.
+   */
+  void afterLoss() {
+    drain();
+    source.run(
+        "reading after the recovery",
+        _ -> {
+          recordSurvivingValues();
+          layout.tables().forEach(reader::readEveryWay);
+          backups.backUp(true);
+          backups.backUp(false);
+        });
+  }
+
+  /** Records the surviving values in the history. No lock may be left. */
+  private void recordSurvivingValues() {
+    for (Table table : layout.tables()) {
+      long readTs = world.timestamp();
+      Map<String, String> rows = reader.rows(table, readTs);
+      for (String key : table.keys()) {
+        Optional<String> value = Optional.ofNullable(rows.get(key));
+        Version.Expiry expiry =
+            value.isEmpty() ? Version.Expiry.NEVER : earlier(key, value).expiry();
+        history.add(new Version(key, Change.UNSAFE_RECOVERY, lossTs, readTs, value, expiry));
+      }
+    }
+  }
+
+  private Version earlier(String key, Optional<String> value) {
+    return history.versions(key).values().stream()
+        .filter(version -> version.value().equals(value))
+        .findFirst()
+        .orElseThrow(
+            () -> new ClusterViolation("after unsafe recovery, a value that was never committed"));
+  }
+
+  private FeedConsumer startFeed(KvAPI kind, long startTs, Phase faults) {
+    FeedConsumer feed = new FeedConsumer(source, judge, kind, startTs, random.split());
+    feed.start(faults);
+    return feed;
+  }
+
+  void startWriters(Phase phase) {
+    for (int i = 0; i < WRITERS && layout.hasTransactions(); i++) {
+      writers.start(i, random.split(), phase);
+    }
+    rawWriters.forEach(writer -> writer.start(phase));
+  }
+
+  void awaitClients() {
+    require(world.runToEnd(world.now() + TableCluster.CALM_NANOS), "clients get no responses");
+  }
+
+  private void drain() {
+    source.run("settling", _ -> writers.drainAll());
+  }
+
+  /** Requests the views that the cluster must refuse. */
+  void checkRefusals() {
+    source.run(
+        "the last backups",
+        _ -> {
+          if (layout.rawTables().stream().anyMatch(table -> backups.rawBackup(table).isEmpty())) {
+            backups.backUpRawKeys();
+          }
+          backups.checkRefusals();
+        });
+    if (layout.api() != APIVersion.V2 && !layout.rawTables().isEmpty()) {
+      requireRefusedFeed(KvAPI.RawKV, world.timestamp());
+      judge.refusedRawKeys(View.CHANGEFEED, layout.rawKeys());
+    }
+    if (source.garbage.safePoint() > firstTs) {
+      requireRefusedFeed(KvAPI.TiDB, firstTs - 1);
+      judge.refused(Change.GC_PAST_READER, View.CHANGEFEED);
+      if (layout.hasTransactions()) {
+        watchers.watchFrom(firstTs - 1);
+      }
+      if (layout.hasTransactions() && source.garbage.hasRetention() && !source.hasLostStores) {
+        source.run(
+            "a late reader", _ -> reader.readTooLate(layout.txnTables().getFirst(), firstTs));
+      }
+    }
+  }
+
+  private void requireRefusedFeed(KvAPI kind, long startTs) {
+    FeedConsumer feed = startFeed(kind, startTs, new Phase(world, 0));
+    source.runUntil(() -> feed.refusal().isPresent(), () -> "a change feed is not refused");
+    feed.close();
+  }
+
+  /** Waits until the log, the feeds and the watches have caught up. */
+  void catchUp() {
+    if (layout.hasTransactions()) {
+      // Clients and GC have stopped, so log backup itself must resolve this lock.
+      source.run(
+          "the last client",
+          self -> {
+            while (!writers.abandonLock(random, Draws.oneOf(random, layout.txnTables()))) {
+              self.sleep(World.SECOND);
+            }
+          });
+      backups.awaitCheckpoint(world.timestamp());
+      drain();
+    }
+    long settledTs = world.timestamp();
+    source.run("the last reads", _ -> layout.tables().forEach(reader::verify));
+    feeds.forEach(feed -> feed.catchUp(settledTs));
+    source.runUntil(() -> watchers.havePassed(settledTs), () -> "a watch does not catch up");
+    feeds.forEach(FeedConsumer::close);
+    watchers.close();
+  }
+
+  /** A hash of everything that the feeds have received. */
+  long traceHash() {
+    return feeds.stream().mapToLong(FeedConsumer::traceHash).reduce(0, (a, b) -> 31 * a + b);
+  }
+
+  /**
+   * Restores into an empty cluster, and reads it. Runs on a fiber, after {@link #catchUp}.
+   *
+   * @param sourceTs the source's last timestamp, which the target's oracle must have passed
+   */
+  void restoreInto(TableCluster target, long sourceTs) {
+    new RestoreCheck(target, backups, history, judge, random.split(), sourceTs).run();
+  }
+}
