@@ -48,7 +48,9 @@ public final class DashboardFiles {
   private DashboardFiles() {}
 
   /**
-   * @param links further links for the index page: titles by path
+   * Adds the dashboard's routes.
+   *
+   * @param links additional links for the index page, as a map from path to title
    */
   public static void addTo(Router router, Map<String, String> links) {
     router

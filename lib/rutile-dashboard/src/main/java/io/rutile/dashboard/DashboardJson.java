@@ -24,7 +24,7 @@ public final class DashboardJson {
     return MAPPER.writeValueAsBytes(value);
   }
 
-  /** Empty when the bytes are not such a document. */
+  /** Parses a document. Returns empty if it is not valid JSON of that type. */
   public static <T> Optional<T> read(byte[] json, Class<T> type) {
     try {
       return Optional.ofNullable(MAPPER.readValue(json, type));

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 public final class LoadHistory {
   public static final String PATH = DashboardFiles.ROOT + "/api/history";
 
-  /** How often the owner calls {@link #record}. */
+  /** The interval at which {@link #record} should be called. */
   public static final Duration INTERVAL = Duration.ofSeconds(5);
 
   public static final int MINUTES_KEPT = 24 * 60;
@@ -34,7 +34,7 @@ public final class LoadHistory {
   private long lastMillis;
 
   /**
-   * @param earlier points per minute that an earlier owner recorded, oldest first
+   * @param earlier previously recorded per-minute points, oldest first
    */
   public LoadHistory(List<LoadPoint> earlier) {
     earlier.forEach(point -> append(minutes, point, MINUTES_KEPT));
@@ -53,7 +53,7 @@ public final class LoadHistory {
     previous = Map.copyOf(totals);
     lastMillis = nowMillis;
     if (beforeMillis == 0) {
-      return Optional.empty(); // A rate takes two samples.
+      return Optional.empty(); // A rate needs two samples.
     }
     LoadWindow sample = new LoadWindow();
     for (LoadWindow window : List.of(sample, minute)) {
@@ -81,7 +81,10 @@ public final class LoadHistory {
     }
   }
 
-  /** The points of the last {@code span} minutes, oldest first. It ends with the newest sample. */
+  /**
+   * Returns the points of the last {@code span} minutes, oldest first, ending with the newest
+   * sample.
+   */
   public synchronized List<LoadPoint> last(long span, long nowMillis) {
     long fineFrom =
         recent.isEmpty()
@@ -94,7 +97,7 @@ public final class LoadHistory {
         .toList();
   }
 
-  /** Answers {@code ?minutes=60}. */
+  /** Serves the history as JSON. The {@code minutes} query parameter selects the time span. */
   public HttpResponse page(HttpRequest request, long nowMillis) {
     long span = Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);
     return DashboardJson.response(last(span, nowMillis));

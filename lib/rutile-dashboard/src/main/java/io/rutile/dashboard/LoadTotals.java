@@ -4,11 +4,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A store's running totals. Two of them give rates and percentiles.
+ * A store's cumulative counters. Rates and percentiles are computed from the difference between two
+ * samples.
  *
- * @param millis the store's wall clock
- * @param bounds upper bounds of the latency buckets, in seconds
- * @param requests counts by request type and bucket; the last bucket is unbounded
+ * @param millis the store's wall-clock time
+ * @param bounds the upper bounds of the latency buckets, in seconds
+ * @param requests request counts by type and bucket; the last bucket is unbounded
  */
 public record LoadTotals(
     long millis,

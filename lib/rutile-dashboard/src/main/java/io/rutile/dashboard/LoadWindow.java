@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Sums rounds of samples from all stores into one {@link LoadPoint}. Owned by: its history. */
+/**
+ * Aggregates rounds of samples from all stores into one {@link LoadPoint}. Owned by a {@link
+ * LoadHistory}.
+ */
 final class LoadWindow {
   /** Rarer request types are summed as {@code other}, which bounds the size of a point. */
   private static final int TYPES_MAX = 8;
@@ -26,7 +29,7 @@ final class LoadWindow {
   private double memoryBytes;
   private int rounds;
 
-  /** Adds what one store did between two samples. */
+  /** Adds one store's load between two samples. */
   void addStore(LoadTotals before, LoadTotals after) {
     double seconds = (after.millis() - before.millis()) / 1e3;
     List<Double> bounds = after.bounds();

@@ -99,7 +99,8 @@ public final class ProfilePages implements AutoCloseable {
   }
 
   /**
-   * Chooses by the format parameter, else by Content-Type (TiKV's clients) or Accept (browsers).
+   * Chooses the format from the {@code format} parameter, or else from Content-Type (TiKV's
+   * clients) or Accept (browsers).
    */
   private static Format format(HttpRequest request, Format fallback) {
     String name = request.queryParameter("format", "");

@@ -8,16 +8,17 @@ import org.jspecify.annotations.Nullable;
  * A store's response to PD's health probe, which runs once a second. Producing it reads nothing
  * from disk, so a store with a hung disk still responds.
  *
- * @param storeId 0 until the store is serving
- * @param disk the health of the store's disks; null from release 0.3.0
+ * @param storeId the store ID, or 0 until the store is serving
+ * @param disk the health of the store's disks; null if the store runs release 0.3.0
  * @param slowWriteMillis the running total of time spent in slow Raft log writes
  * @param diskStallMillis the age of the oldest disk write in flight
  * @param leaderlessRegions the regions whose local peer has had no leader for a few seconds
- * @param logLagLimitMillis the log backup lag beyond which this store's flush interval no longer
- *     explains it
- * @param corruption what the store has found corrupt and not yet removed
- * @param scrub null while the store starts, and from earlier releases
- * @param lateCommit the last day's latest commit at or below a resolved ts, if there was one
+ * @param logLagLimitMillis the largest log backup lag that is normal for this store's flush
+ *     interval
+ * @param corruption descriptions of the corrupt data that the store has found and not yet removed
+ * @param scrub the scrub status; null while the store starts, or if it runs an earlier release
+ * @param lateCommit the most recent commit at or below a resolved ts, if there was one in the last
+ *     day
  */
 public record Vitals(
     long storeId,
@@ -30,8 +31,10 @@ public record Vitals(
     @Nullable Scrub scrub,
     @Nullable String lateCommit) {
   /**
+   * The status of the background checksum scrub.
+   *
    * @param percent the progress of the running scrub
-   * @param finishedMillis when the last one finished; 0 if none has
+   * @param finishedMillis the time at which the last scrub finished; 0 if none has
    */
   public record Scrub(boolean running, int percent, long finishedMillis) {}
 

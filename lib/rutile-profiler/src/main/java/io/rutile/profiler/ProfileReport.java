@@ -51,8 +51,9 @@ public final class ProfileReport {
   }
 
   /**
-   * Fixes two flaws in the converter's page: on a phone the title overlaps the buttons, and a name
-   * that does not fit is cut to its package, which most frames share, instead of its method.
+   * Fixes two flaws in the converter's page. On a phone, the title overlaps the buttons. And a
+   * frame name that does not fit is truncated to its package, which most frames share, instead of
+   * to its method.
    */
   private static String adapted(String page) {
     return page.replaceFirst(

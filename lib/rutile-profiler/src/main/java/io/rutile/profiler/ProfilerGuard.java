@@ -197,7 +197,7 @@ public final class ProfilerGuard implements AutoCloseable {
     return EVENTS.stream().map(name -> "event=" + name + interval).toList();
   }
 
-  /** Lets the next guard start. */
+  /** Deletes the recording, and allows the next profile to start. */
   private static void release(@Nullable Path recording) {
     try {
       if (recording != null) {

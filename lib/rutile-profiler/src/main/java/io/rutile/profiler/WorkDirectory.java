@@ -3,8 +3,9 @@ package io.rutile.profiler;
 import java.nio.file.Path;
 
 /**
- * Where temporary files go: the directory that async-profiler unpacks its native library into, so
- * that one setting moves everything off a read-only or {@code noexec} temporary directory.
+ * The directory for the profiler's temporary files. It is the one that async-profiler unpacks its
+ * native library into, so that a single setting moves everything off a read-only or {@code noexec}
+ * temporary directory.
  */
 final class WorkDirectory {
   private static final String PROPERTY = "one.profiler.extractPath";

@@ -67,7 +67,7 @@ public final class ConfigMapper<T extends Record> {
     return ConfigRecords.defaults(type);
   }
 
-  /** The defaults, with the derived settings still to be filled in. */
+  /** Returns the default configuration, with the derived settings still to be filled in. */
   public Draft<T> draft() {
     return draft(defaults(), Set.of());
   }
@@ -271,7 +271,7 @@ public final class ConfigMapper<T extends Record> {
     return values;
   }
 
-  /** Keys whose values differ. */
+  /** Returns the keys whose values differ between the two configurations. */
   public Set<String> differences(T one, T other) {
     Map<String, @Nullable Object> differing = values(one, false);
     Map<String, @Nullable Object> others = values(other, false);

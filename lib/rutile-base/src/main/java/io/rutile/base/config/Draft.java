@@ -9,7 +9,7 @@ import java.util.Set;
  * A configuration whose derived settings, which depend on other settings or on the machine, may not
  * be filled in yet. Immutable.
  *
- * @param config the values so far, with the open settings at their defaults
+ * @param config the current values, in which pending settings have their defaults
  * @param open the keys of the derived settings that have not been set
  */
 public record Draft<T extends Record>(ConfigMapper<T> mapper, T config, Set<String> open) {

@@ -18,7 +18,9 @@ record Item(
     String key, ValueType type, Class<?> holder, Setting declared, @Nullable Object initial) {
 
   /**
-   * @param byDefault the default as text
+   * Creates the item for an annotated record component.
+   *
+   * @param byDefault the default value as text
    * @throws IllegalArgumentException if the declaration is inconsistent
    */
   static Item of(String key, RecordComponent component, Setting declared, String byDefault) {

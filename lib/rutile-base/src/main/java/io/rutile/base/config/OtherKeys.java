@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The known keys that no record declares. There are three kinds: keys that are accepted without
- * effect, so that a file written for TiKV works; former names of settings; and keys that are
- * rejected, because their user relies on their effect. A key that ends in {@code .*} matches
+ * The known keys that no record declares. There are three kinds: keys that are accepted and
+ * ignored, so that a TiKV configuration file works; former names of settings; and keys that are
+ * rejected, because whoever sets them relies on their effect. A key that ends in {@code .*} matches
  * everything below it.
  *
  * <p>The list has lines of the form {@code key | type | note}. The type is one of bool, integer,
@@ -38,7 +38,7 @@ public final class OtherKeys {
 
   private static final Set<String> OTHER_TYPES = Set.of("any", REFUSED, RENAMED);
 
-  /** For a program that accepts only its own settings. */
+  /** An empty list, for a program that accepts only its own settings. */
   public static final OtherKeys NONE = new OtherKeys(Map.of());
 
   private final Map<String, Entry> entries;
@@ -94,7 +94,7 @@ public final class OtherKeys {
     return new OtherKeys(entries);
   }
 
-  /** In the order of the list. */
+  /** Returns the entries in the order in which they are listed. */
   public List<Entry> entries() {
     return new ArrayList<>(entries.values());
   }

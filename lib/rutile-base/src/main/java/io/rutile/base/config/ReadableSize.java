@@ -61,7 +61,9 @@ public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
     return Long.compare(bytes, other.bytes);
   }
 
-  /** In the largest unit that gives an integer, as TiKV reports its configuration. */
+  /**
+   * Formats the size in the largest unit that gives an integer, as TiKV does in its configuration.
+   */
   @Override
   public String toString() {
     if (bytes == 0) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The structure of a settings record, whose components are settings or nested records. Errors here
  * are programming errors, not errors in a configuration file.
  *
- * @param path the section of its settings; empty at the top level
+ * @param path the section that contains the record's settings; empty at the top level
  */
 record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   private static final ClassValue<Schema> SCHEMAS =

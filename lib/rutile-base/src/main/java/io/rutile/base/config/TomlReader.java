@@ -129,7 +129,7 @@ final class TomlReader {
         : List.of(key);
   }
 
-  /** Keys that the file sets. */
+  /** Returns the keys that the file sets. */
   Set<String> set() {
     return values.keySet();
   }

@@ -60,7 +60,9 @@ public final class AtomicFile {
     Files.deleteIfExists(draftOf(resolve(file)));
   }
 
-  /** Fails for a dangling link, whose target may be on a disk that is not mounted. */
+  /**
+   * Follows a symbolic link. Fails for a dangling link, whose target may be on an unmounted disk.
+   */
   private static Path resolve(Path file) throws IOException {
     return Files.isSymbolicLink(file) ? file.toRealPath() : file.toAbsolutePath();
   }

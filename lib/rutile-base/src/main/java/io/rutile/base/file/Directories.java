@@ -31,8 +31,8 @@ public final class Directories {
   }
 
   /**
-   * Deletes the directory's files that have one of the given names. This is how to clean up a
-   * directory that an operator may have linked to the root of a disk, or put other files into.
+   * Deletes the files in a directory whose names match. Use this instead of {@link #delete} if an
+   * operator may have linked the directory to the root of a disk, or put other files into it.
    */
   public static void deleteFiles(Path directory, Predicate<String> names) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {

@@ -42,13 +42,13 @@ public final class MarkFile implements AutoCloseable {
     this(directory, NAME, count);
   }
 
-  /** For a directory's second mark. */
+  /** Uses a custom file name, for a directory that has a second mark. */
   public MarkFile(Path directory, String name, int count) {
     this.path = directory.resolve(name);
     this.buffer = ByteBuffer.allocateDirect(count * Long.BYTES + Integer.BYTES);
   }
 
-  /** Empty if the mark is missing or corrupt. */
+  /** Returns the stored numbers, or empty if the mark is missing or corrupt. */
   public Optional<long[]> read() throws IOException {
     return read(path, buffer.capacity() / Long.BYTES);
   }
@@ -114,7 +114,7 @@ public final class MarkFile implements AutoCloseable {
     }
   }
 
-  /** Tells the operator how to start although the mark shows a loss. */
+  /** Returns a hint that tells the operator how to start the server despite the lost writes. */
   public String overrideHint() {
     return "If no other copy is left, delete " + path + " to start without the lost writes";
   }

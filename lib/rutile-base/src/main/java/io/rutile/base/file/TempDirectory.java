@@ -13,10 +13,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where temporary files go. Hardened hosts mount {@code /tmp} with {@code noexec}, and containers
- * often have a read-only root, yet RocksDB, zstd, Netty and async-profiler all unpack a native
- * library before they load it. So the first usable one of these is taken: {@code java.io.tmpdir},
- * {@code $TMPDIR}, the server's data directory, {@code /var/tmp}, the user's home.
+ * Chooses the directory for temporary files. RocksDB, zstd, Netty and async-profiler all unpack a
+ * native library before they load it, but hardened hosts mount {@code /tmp} with {@code noexec},
+ * and containers often have a read-only root. The first usable directory of these is chosen: {@code
+ * java.io.tmpdir}, {@code $TMPDIR}, the server's data directory, {@code /var/tmp}, the user's home.
  *
  * <p>Thread-safe.
  */
@@ -46,9 +46,7 @@ public final class TempDirectory {
     }
   }
 
-  /**
-   * Makes a server's data directory a candidate, then does what {@link #configureLibraries()} does.
-   */
+  /** Adds a server's data directory to the candidates, then calls {@link #configureLibraries()}. */
   public static void configureLibraries(Path existingDataDirectory) {
     dataDirectory = existingDataDirectory.toAbsolutePath().toString();
     configureLibraries();

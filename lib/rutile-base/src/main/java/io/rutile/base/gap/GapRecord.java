@@ -21,19 +21,22 @@ import tools.jackson.databind.json.JsonMapper;
  * end ts far enough ahead to cover a crash during the change, and afterwards with the actual end
  * ts.
  *
- * @param id a timestamp that both versions share
+ * @param id a timestamp that identifies the gap; the same in both writes
  */
 public record GapRecord(long id, LogGap gap, boolean finished) {
-  /** Where PD keeps every gap. Old records are merged into wider ones, and never dropped. */
+  /**
+   * The key prefix in PD for the history of all gaps. Old records are merged into wider ones, and
+   * never dropped.
+   */
   public static final String HISTORY = "/rutile/gaps/";
 
-  /** Where gaps wait in PD until they are copied to a log backup. */
+  /** The key prefix in PD for gaps that have not been copied to a log backup yet. */
   public static final String PENDING = "/rutile/log-backup/gaps/";
 
   /** Matches the time that clients wait for an ingest. */
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
-  /** Longer bounds are rounded outwards. */
+  /** A longer range bound is shortened, in the direction that widens the range. */
   private static final int BOUND_BYTES_MAX = 128;
 
   private static final HexFormat HEX = HexFormat.of();
@@ -41,8 +44,10 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
       JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
   /**
-   * @param kind one of the three that releases up to 0.5.0 can parse
-   * @param cause the real kind, if it is a newer one
+   * The JSON form of a record.
+   *
+   * @param kind one of the three kinds that releases up to 0.5.0 can parse
+   * @param cause the actual kind, if those releases do not know it
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Json(
@@ -82,12 +87,12 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
     return finished || gap.endTs() < nowTs;
   }
 
-  /** The latest end that either version of this record has. */
+  /** Returns the larger end ts of the record's two versions, unfinished and finished. */
   public long latestEndTs() {
     return Math.max(gap.endTs(), timeoutAfter(id));
   }
 
-  /** Its key in PD, under {@link #HISTORY} or {@link #PENDING}. */
+  /** Returns the record's key in PD, under {@link #HISTORY} or {@link #PENDING}. */
   public String key(String prefix) {
     return prefix + Texts.format("%016X", id);
   }
@@ -114,7 +119,9 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   }
 
   /**
-   * @param source names the file or key in an error
+   * Parses a JSON array of records.
+   *
+   * @param source the name of the file or key, for error messages
    */
   public static List<GapRecord> decode(byte[] json, String source) {
     try {

@@ -19,7 +19,7 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     DELETE_RANGE("a range deletion"),
     UNSAFE_RECOVERY("an unsafe recovery"),
     LATE_COMMIT("a commit below the resolved ts"),
-    /** No schema refers to its rows any more, so backups ignore it. */
+    /** Backups ignore this kind, because no schema refers to the table's rows any more. */
     DROPPED_TABLE("the destruction of a dropped table");
 
     private final String description;
@@ -45,7 +45,7 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     return Bytes.overlap(range.start(), range.end(), start, end);
   }
 
-  /** What happened and when, as a noun phrase. */
+  /** Describes the change and its time range, as a noun phrase for use in messages. */
   public String describe() {
     return kind.description + " between " + time(beginTs) + " and " + time(endTs);
   }

@@ -1,6 +1,9 @@
 package io.rutile.base.heartbeat;
 
-/** A store splits a region that reaches either maximum into regions of the split size. */
+/**
+ * A store's region size limits. It splits a region that reaches either maximum into regions of the
+ * split size.
+ */
 public record RegionSizes(long maxBytes, long splitBytes, long maxKeys, long splitKeys) {
   /** TiKV's defaults, for stores that do not report their settings. */
   public static final RegionSizes ASSUMED =

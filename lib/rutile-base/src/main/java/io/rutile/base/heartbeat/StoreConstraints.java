@@ -5,14 +5,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work that a store would refuse, and the settings that PD needs for scheduling. The store
- * reports these so that PD does not have to predict them.
+ * The kinds of work that a store currently rejects, and the store's settings that PD needs for
+ * scheduling. The store reports these so that PD does not have to predict them.
  *
  * <p>TiKV's heartbeat has no fields for them. They are sent as named values in {@code
  * op_latencies}, which any PD accepts.
  *
- * @param refusesWrites whether it lacks the disk space for ordinary writes
- * @param snapshotBytesPerSecond {@link Long#MAX_VALUE} if unlimited
+ * @param refusesWrites whether the store lacks the disk space for ordinary writes
+ * @param snapshotBytesPerSecond the snapshot rate limit, or {@link Long#MAX_VALUE} if unlimited
  */
 public record StoreConstraints(
     boolean refusesLeaders,

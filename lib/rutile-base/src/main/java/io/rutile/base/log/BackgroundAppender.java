@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Writes events on its own thread, so that a hung disk or a full pipe blocks no thread that logs.
- * Events that do not fit in the queue are dropped and counted in a later warning. Logback's own
- * asynchronous appender cannot be flushed without stopping it, which a fatal event and a shutdown
- * need. Thread-safe.
+ * Writes events on its own thread, so that a hung disk or a full pipe does not block the threads
+ * that log. Events that do not fit in the queue are dropped and counted in a later warning.
+ * Logback's own asynchronous appender is unsuitable: a fatal event and a shutdown need a flush, and
+ * it cannot be flushed without being stopped. Thread-safe.
  */
 final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private static final long QUEUE_BYTES_MAX = 16L << 20;

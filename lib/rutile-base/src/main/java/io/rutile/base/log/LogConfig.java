@@ -30,7 +30,7 @@ public record LogConfig(
   /**
    * Section {@code [log.file]}.
    *
-   * @param maxSize MiB
+   * @param maxSize the size at which the file is rotated, in MiB
    */
   public record LogFile(
       @Setting(about = "Path of the log file; if empty, logs go to standard error.")

@@ -51,7 +51,7 @@ public final class Logging {
     configure(context, config, inBackground(appender(config, context), context));
   }
 
-  /** For tools, which write their few events synchronously. */
+  /** Configures synchronous logging, for tools, which log few events. */
   static void configure(LoggerContext context, LogConfig config) {
     configure(context, config, appender(config, context));
   }
@@ -80,7 +80,10 @@ public final class Logging {
         inBackground(appender(config.withFile(filename), context), context));
   }
 
-  /** Filters on the thread that logs: the level may change before an event is written. */
+  /**
+   * Adds the appender with a level filter. The filter runs on the thread that logs, because the
+   * level may change before a queued event is written.
+   */
   private static void attach(
       ch.qos.logback.classic.Logger logger, Appender<ILoggingEvent> appender) {
     appender.addFilter(new BelowFatal());
@@ -95,7 +98,7 @@ public final class Logging {
     return appender;
   }
 
-  /** Waits until the events so far are written, unless the disk hangs. */
+  /** Waits until the queued events are written. Times out if the disk hangs. */
   public static void flush() {
     for (ch.qos.logback.classic.Logger logger : context().getLoggerList()) {
       logger

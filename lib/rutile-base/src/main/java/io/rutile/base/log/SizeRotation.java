@@ -44,8 +44,8 @@ final class SizeRotation extends ContextAwareBase
   private boolean started;
 
   /**
-   * @param maxDays 0 for no limit
-   * @param maxBackups 0 for no limit
+   * @param maxDays the number of days to keep rotated files; 0 for no limit
+   * @param maxBackups the number of rotated files to keep; 0 for no limit
    */
   SizeRotation(Path active, long maxBytes, int maxDays, int maxBackups, Clock clock) {
     this.active = active;
@@ -97,7 +97,7 @@ final class SizeRotation extends ContextAwareBase
     }
   }
 
-  /** Newest first: their names sort by time. */
+  /** Returns the rotated files, newest first. Their names sort by time. */
   private List<Path> closedFiles() throws IOException {
     Pattern name =
         Pattern.compile(Pattern.quote(stem) + "-" + TIME_PATTERN + Pattern.quote(extension));

@@ -3,7 +3,7 @@ package io.rutile.base.memory;
 import java.util.Locale;
 
 /**
- * The one place that divides a server's memory: the components divide a store's process, and the
+ * Divides a server's memory. The record's components divide the memory of a store process, and the
  * {@linkplain Share shares} divide the heap of a store or of PD.
  *
  * <p>The heap is fixed before any code runs; the launcher gives it a quarter. Of the rest, a sixth
@@ -11,8 +11,9 @@ import java.util.Locale;
  * block cache gets what remains, up to TiKV's 45% of the memory.
  *
  * @param memoryBytes the limit for the process
- * @param directBytes network buffers
- * @param overheadBytes threads, compiled code, the garbage collector's tables, and the row cache
+ * @param directBytes the memory for network buffers
+ * @param overheadBytes the memory for threads, compiled code, the garbage collector's tables, and
+ *     the row cache
  */
 public record MemoryBudget(
     long memoryBytes,
@@ -52,7 +53,7 @@ public record MemoryBudget(
     /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
     RAFT_APPENDS(4, 1.5, 8, NO_MAX),
     RAFT_SEND_QUEUES(4, 1, 8, 256),
-    /** The positions of the entries in the Raft log, which accumulate while a follower is down. */
+    /** The index of entry positions in the Raft log, which grows while a follower is down. */
     RAFT_LOG_INDEX(2, 1, 8, NO_MAX),
 
     /**
@@ -86,13 +87,13 @@ public record MemoryBudget(
       return Math.clamp(heapBytes / 64 * sixtyFourths, minMib * MIB, maxMib * MIB);
     }
 
-    /** The most heap that the quota's users hold. */
+    /** Returns the maximum heap usage under this quota, which may exceed the quota itself. */
     public long peakBytes(long heapBytes) {
       return (long) (peak * bytes(heapBytes));
     }
   }
 
-  /** The default division. */
+  /** Returns the default budget for the given memory limit and heap size. */
   public static MemoryBudget of(long memoryBytes, long heapBytes) {
     long rest = Math.max(0, memoryBytes - heapBytes);
     long direct = Math.min(heapBytes, Math.max(64 * MIB, rest / 6));
@@ -113,12 +114,15 @@ public record MemoryBudget(
         memoryBytes, heapBytes, directBytes, memtableBytes, bytes, overheadBytes);
   }
 
-  /** The row cache is off-heap, but sized by the heap. */
+  /** Returns the size of the row cache, which is off-heap but proportional to the heap. */
   public static long rowCacheBytes(long heapBytes) {
     return Math.min(heapBytes / 16, 1024 * MIB);
   }
 
-  /** The budget of each of several servers that share this one evenly, with small caches. */
+  /**
+   * Returns the budget of one server when {@code servers} servers share this budget evenly. Each
+   * gets small caches.
+   */
   public MemoryBudget sharedBy(int servers) {
     long each = memoryBytes / servers;
     return of(each, Math.min(heapBytes, Math.max(96 * MIB, each / 3)));

@@ -39,7 +39,6 @@ public final class MemoryQuota {
     return used.get();
   }
 
-  /** Whether the limit has been reached. */
   public boolean isUsedUp() {
     return used.get() >= limit;
   }
@@ -54,10 +53,10 @@ public final class MemoryQuota {
   }
 
   /**
-   * The fair-share rule: after its first reservation, a connection may hold no more of the quota
-   * than would remain free.
+   * Checks the fair-share rule: after its first reservation, a connection may hold no more of the
+   * quota than would remain free.
    *
-   * @param freeBytes what is left of the quota before {@code bytes} are taken
+   * @param freeBytes the unused quota before this reservation
    */
   public static boolean fitsShare(long heldByConnection, long bytes, long freeBytes) {
     return bytes + (heldByConnection == 0 ? 0 : heldByConnection + bytes) <= freeBytes;
@@ -78,7 +77,7 @@ public final class MemoryQuota {
     return false;
   }
 
-  /** The most that one request message may take, encoded or decoded. */
+  /** Returns the maximum size of one request message, encoded or decoded. */
   public long messageLimitBytes() {
     return Math.max(limit / 2, MESSAGE_BYTES_MIN);
   }
@@ -101,7 +100,7 @@ public final class MemoryQuota {
     used.addAndGet(-bytes);
   }
 
-  /** The message for a request that may fit later. */
+  /** Returns the error message for a request that does not fit now but may be retried. */
   public String refusal() {
     return "memory quota exceeded: "
         + used.get()
@@ -110,7 +109,7 @@ public final class MemoryQuota {
         + " bytes are in use (server.grpc-memory-pool-quota); retry later";
   }
 
-  /** The message for a request that needs {@code bytes} and so can never fit. */
+  /** Returns the error message for a request that needs {@code bytes} and so can never fit. */
   public String tooLarge(long bytes) {
     return "request is too large: it needs at least "
         + bytes

@@ -16,7 +16,7 @@ public final class OffHeapBuffer implements AutoCloseable {
   private static final AtomicReferenceArray<@Nullable MemorySegment> IDLE =
       new AtomicReferenceArray<>(64);
 
-  /** Allocated lazily: most of a scan's buffers are only for rare cases. */
+  /** Allocated lazily, because a scan rarely uses most of its buffers. */
   private @Nullable MemorySegment memory;
 
   private long address;

@@ -42,7 +42,10 @@ public final class ProcessMetrics implements Readings {
     }
   }
 
-  /** CPU, memory and threads only. Counting open files costs more than all of these. */
+  /**
+   * Reports only CPU time, memory and threads. It skips the count of open files, which costs more
+   * than all of these together.
+   */
   public static void readUsage(Sink sink) {
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
       double cpuNanos = system.getProcessCpuTime();

@@ -15,7 +15,7 @@ public final class RateLimiter {
   private final Clock clock;
   private long lastRate;
 
-  /** When everything reserved so far is paid for. */
+  /** The time at which the bytes reserved so far have been paid for at the current rate. */
   private long freeNanos;
 
   /**

@@ -3,9 +3,9 @@ package io.rutile.base.release;
 import java.util.Objects;
 
 /**
- * Which release of Rutile this is. Clients and deployment tools enable features by the version that
+ * Identifies this Rutile release. Clients and deployment tools enable features by the version that
  * a server reports, so the protocols' version fields carry {@link ReleaseVersion#CURRENT}, and
- * Rutile's own version goes where TiKV puts its commit.
+ * Rutile's own version goes in the field for TiKV's git hash.
  */
 public final class Build {
   /** From the jar's manifest; {@code development} when run from class files. */

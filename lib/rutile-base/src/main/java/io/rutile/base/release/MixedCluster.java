@@ -14,7 +14,10 @@ public final class MixedCluster {
 
   private MixedCluster() {}
 
-  /** Why a store may not join the cluster of an existing store; empty if it may. */
+  /**
+   * Returns the reason why {@code joining} may not share a cluster with {@code existing}, or empty
+   * if it may.
+   */
   public static Optional<String> refusal(ClusterStore joining, ClusterStore existing) {
     if (joining.program() == StoreProgram.TIKV && existing.program().isRutile()) {
       return refusal(existing, joining);

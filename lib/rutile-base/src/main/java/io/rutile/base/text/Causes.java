@@ -20,7 +20,10 @@ import java.nio.file.Path;
 public final class Causes {
   private Causes() {}
 
-  /** The cause, after the file if there is one: {@code /data/db: permission denied}. */
+  /**
+   * Describes the cause, prefixed with the file if there is one: {@code /data/db: permission
+   * denied}.
+   */
   public static String describe(Throwable failure) {
     return describe(failure, "");
   }

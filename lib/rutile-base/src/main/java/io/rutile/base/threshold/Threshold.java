@@ -9,8 +9,8 @@ package io.rutile.base.threshold;
  * }</pre>
  *
  * <p>The call keeps javac from inlining the value, so that model tests can rewrite the reads of the
- * field and draw a smaller value for each seed. In production the field is a JIT constant. The
- * arguments must be compile-time constants, and static initializers always see the default.
+ * field and choose a smaller random value for each seed. In production the field is a JIT constant.
+ * The arguments must be compile-time constants, and static initializers always see the default.
  */
 public final class Threshold {
   private Threshold() {}

@@ -10,7 +10,10 @@ import java.net.UnknownHostException;
 public final class CallFailures {
   private CallFailures() {}
 
-  /** Whether the address may not lead to the server, as opposed to a refusal or a TLS failure. */
+  /**
+   * Whether the failure suggests a stale or unreachable address, as opposed to an error from the
+   * server or a TLS failure.
+   */
   public static boolean isUnreachable(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     Throwable cause = status.getCause();
@@ -20,7 +23,10 @@ public final class CallFailures {
         || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
   }
 
-  /** The network's error if there is one, which gRPC only calls "io exception"; else the status. */
+  /**
+   * Returns the underlying network error if there is one, which gRPC reports only as "io
+   * exception". Otherwise returns the status.
+   */
   public static String describe(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     Throwable cause = status.getCause();

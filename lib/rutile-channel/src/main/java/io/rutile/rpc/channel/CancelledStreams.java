@@ -7,14 +7,14 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 
 /**
- * Frees the unsent messages of cancelled calls while a socket is full. Netty would keep them until
- * the socket takes their resets, although their calls have ended. Owned by the connection's event
- * loop.
+ * Frees the unsent messages of cancelled calls while the socket's send buffer is full. Netty would
+ * otherwise keep them until their RST_STREAM frames are written, although the calls have ended.
+ * Owned by the connection's event loop.
  */
 public final class CancelledStreams extends ChannelOutboundHandlerAdapter {
   /**
-   * Flow control keeps data far below this, but not the headers of one cancelled call after
-   * another.
+   * The connection is closed if more than this is queued. Flow control keeps DATA frames far below
+   * it, but does not limit the headers of a long series of cancelled calls.
    */
   private static final long MAX_QUEUED_BYTES = 8 << 20;
 

@@ -37,10 +37,16 @@ import org.slf4j.LoggerFactory;
 public final class ChannelPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelPool.class);
 
-  /** Keeps a burst of refused calls from opening a connection each. */
+  /**
+   * The minimum interval between reconnects, so that a burst of rejected calls does not open one
+   * connection per call.
+   */
   private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Mismatches that are closer together than this are one incident, which is logged once. */
+  /**
+   * Wrong-server errors that are closer together than this count as one incident, which is logged
+   * once.
+   */
   private static final long INCIDENT_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
@@ -51,10 +57,16 @@ public final class ChannelPool implements AutoCloseable {
 
   private static final long CLOSE_SECONDS_MAX = 5;
 
-  /** Netty's 30 s would keep a channel on a deleted pod's IP address long after DNS has changed. */
+  /**
+   * The connect timeout. With Netty's default of 30 s, a channel would keep trying a deleted pod's
+   * IP address long after DNS has changed.
+   */
   private static final int CONNECT_MILLIS = 3_000;
 
-  /** A peak of clients leaves many connections behind, and no keepalive checks an idle one. */
+  /**
+   * The idle timeout of forwarding connections. A spike in clients leaves many connections open,
+   * and keepalive does not check idle ones.
+   */
   private static final int FORWARDING_IDLE_SECONDS = 30;
 
   static {
@@ -95,8 +107,8 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /**
-   * A pool for forwarded calls, which their clients may pause. It makes no transparent retries, for
-   * which gRPC would keep any number of a client's empty messages.
+   * Creates a pool for forwarded calls, which their clients may pause. Transparent retries are
+   * disabled, because gRPC would buffer an unlimited number of a client's empty messages for them.
    *
    * @param loops the event loops, as for the constructor; with gRPC's own loops, cancelled calls
    *     would stay queued behind a full socket
@@ -133,8 +145,8 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /**
-   * A connection whose calls only {@code target} accepts. A call that reaches another server fails
-   * with a {@link WrongServerException} as its cause, and the name is resolved again.
+   * Returns a channel whose calls are accepted only by {@code target}. A call that reaches another
+   * server fails with a {@link WrongServerException} as its cause, and the name is resolved again.
    */
   public io.grpc.Channel channel(ServerTarget target, String use) {
     return ClientInterceptors.intercept(
@@ -197,10 +209,11 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /**
-   * A shortcut for a call that has its connection to itself. No thread may send on the call
-   * meanwhile, and from then on only the shortcut's event loop.
+   * Returns a sender that bypasses gRPC, for a call that is the only one on its connection. No
+   * thread may send on the call while this method runs, and afterwards only the sender's event loop
+   * may.
    *
-   * @return null while gRPC may still retry the call on another connection, and in a pool that
+   * @return null while gRPC may still retry the call on another connection, or if the pool
    *     compresses or has no event loops of its own
    */
   public @Nullable DirectSender directSender(ClientCall<?, ?> call) {
@@ -257,7 +270,8 @@ public final class ChannelPool implements AutoCloseable {
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
     if (forwarding) {
-      // Stores answer grpc-java's own user agent in a way that only Rutile's client understands.
+      // Stores treat grpc-java's default user agent as Rutile's client, and respond in a form that
+      // only that client understands.
       builder.disableRetry().userAgent("rutile-proxy");
       builder.idleTimeout(FORWARDING_IDLE_SECONDS, TimeUnit.SECONDS);
     }

@@ -9,8 +9,9 @@ import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 
 /**
- * Gives gRPC a copy of each DATA frame. It keeps the frames of a paused call, and each would pin a
- * whole read buffer of the shared connection. Owned by the connection's event loop.
+ * Passes gRPC a copy of each DATA frame. gRPC retains the frames of a paused call, and without the
+ * copy each would pin a whole read buffer of the shared connection. Owned by the connection's event
+ * loop.
  */
 final class CopiedFrames extends Http2FrameListenerDecorator {
   private CopiedFrames(Http2FrameListener grpc) {
@@ -29,7 +30,10 @@ final class CopiedFrames extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Waits for gRPC's handler, which joins the pipeline before the first call is sent. */
+  /**
+   * Installs the listener once gRPC's handler is in the pipeline, which is before the first call is
+   * sent.
+   */
   static final class Installer extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {

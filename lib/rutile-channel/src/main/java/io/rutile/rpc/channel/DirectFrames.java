@@ -18,7 +18,7 @@ import io.netty.handler.codec.http2.Http2Stream;
 public final class DirectFrames {
   public static final int HEADER_BYTES = 9;
 
-  /** What precedes a gRPC message: the compression flag and the length. */
+  /** The length of a gRPC message's prefix: the compression flag and the message length. */
   public static final int PREFIX_BYTES = 5;
 
   /** Every HTTP/2 peer accepts frames of this size. */
@@ -33,7 +33,7 @@ public final class DirectFrames {
 
   private DirectFrames() {}
 
-  /** False if an embedding program brings its own versions of Netty or gRPC. */
+  /** Whether Netty and gRPC are the audited versions. An embedding program may bring other ones. */
   public static boolean isSupported() {
     return AUDITED_NETTY.equals(Http2Connection.class.getPackage().getImplementationVersion())
         && AUDITED_GRPC.equals(NettyChannelBuilder.class.getPackage().getImplementationVersion());
@@ -60,7 +60,7 @@ public final class DirectFrames {
     return true;
   }
 
-  /** Sends a message for which room is reserved. */
+  /** Sends a message after a successful {@link #reserve}. */
   public static void sendMessage(ChannelHandlerContext context, int streamId, byte[] message) {
     ByteBuf frame = frame(context, Http2FrameTypes.DATA, streamId, PREFIX_BYTES + message.length);
     send(context, frame.writeByte(0).writeInt(message.length).writeBytes(message));

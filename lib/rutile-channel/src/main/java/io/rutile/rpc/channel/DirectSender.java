@@ -8,13 +8,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a client's streaming call write small messages to the socket directly, past gRPC's and
- * Netty's HTTP/2 layers. The call must have its connection to itself, which is how its stream is
- * found.
+ * Lets a client's streaming call write small messages directly to the socket, bypassing gRPC's and
+ * Netty's HTTP/2 layers. The call must be the only one on its connection, because that is how its
+ * HTTP/2 stream is identified.
  *
- * <p>It is only a shortcut: gRPC still opens and ends the call, and carries what the shortcut
- * declines. gRPC passes a message to Netty in a later task of the event loop, so the shortcut is
- * closed until a task that was queued after that one has run, and while Netty holds data back.
+ * <p>This is only a fast path: gRPC still opens and ends the call, and sends the messages that this
+ * class declines. gRPC hands a message to Netty in a later event loop task. To keep messages in
+ * order, the fast path is disabled until a task queued after that one has run, and while Netty has
+ * flow-controlled data pending.
  *
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
@@ -23,7 +24,10 @@ public final class DirectSender {
   private final Http2Connection connection;
   private @Nullable Http2Stream stream;
 
-  /** Starts at one, for what the call has sent before. */
+  /**
+   * The number of sends that gRPC may not have passed to Netty yet. Starts at 1, to cover the
+   * messages sent before this sender was created.
+   */
   private int queuedInGrpc = 1;
 
   DirectSender(ChannelHandlerContext context, Http2Connection connection) {
@@ -32,14 +36,15 @@ public final class DirectSender {
     context.executor().execute(this::onPassedToNetty);
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   public Executor eventLoop() {
     return context.executor();
   }
 
   /**
-   * If this returns true, the caller passes the message to {@link #send}. Otherwise it sends the
-   * message through gRPC, and then calls {@link #onSentThroughGrpc}.
+   * Tries to reserve flow-control window for a message. On success, the caller must pass the
+   * message to {@link #send}. Otherwise it sends the message through gRPC, and then calls {@link
+   * #onSentThroughGrpc}.
    */
   public boolean reserve(int messageBytes) {
     if (queuedInGrpc > 0) {

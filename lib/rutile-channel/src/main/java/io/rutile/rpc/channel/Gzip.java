@@ -50,7 +50,9 @@ public record Gzip(int fromBytes) implements ClientInterceptor, ServerIntercepto
         headers);
   }
 
-  /** A batch of responses is not a protobuf object here, and counts as large. */
+  /**
+   * A message that is not a protobuf object, such as a batch of responses, is assumed to be large.
+   */
   private boolean shouldCompress(Object message) {
     return !(message instanceof MessageLite known) || known.getSerializedSize() >= fromBytes;
   }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * underscores and adds a 30 s cache to the JVM's. A malformed address fails the channel's calls, as
  * an unknown host does.
  *
- * <p>A channel that reconnects on purpose starts a new resolver. If its first lookup fails, it uses
- * the previous result, so that a DNS outage does not cut off a server that is still there.
+ * <p>A deliberate reconnect starts a new resolver. If its first lookup fails, it uses the previous
+ * result, so that a DNS outage does not cut off a server that is still reachable.
  *
  * <p>Owned by: the channel's synchronization context. Lookups run on its offload executor.
  */
@@ -74,7 +74,7 @@ final class HostResolver extends NameResolver {
 
   @Override
   public void refresh() {
-    lastIps.set(new InetAddress[0]); // The connection to them has failed.
+    lastIps.set(new InetAddress[0]); // The connection to these addresses has failed.
     resolve();
   }
 

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses gRPC calls and HTTP requests whose headers name another cluster, store or PD member.
+ * Rejects gRPC calls and HTTP requests whose headers name another cluster, store or PD member.
  * Servers take over each other's IP addresses, and every cluster allocates the same store, region
  * and peer IDs, so a request can look valid to the wrong server. TiKV and its clients do not send
  * the headers, so a request without them is accepted. Thread-safe.
@@ -29,7 +29,10 @@ public final class IdentityCheck implements ServerInterceptor {
   public static final Metadata.Key<String> STORE = key("rutile-store-id");
   private static final Metadata.Key<String> MEMBER = key("rutile-member-id");
 
-  /** Our refusals, and those of servers that ignore the headers but check each message. */
+  /**
+   * Matches the mismatch errors of this class, and those of servers that ignore the headers but
+   * check the IDs in each message.
+   */
   private static final Pattern REFUSAL =
       Pattern.compile(
           "(cluster|store|member) ID mismatch|mismatch cluster id|to store id|StoreNotMatch"
@@ -39,7 +42,7 @@ public final class IdentityCheck implements ServerInterceptor {
   private final LongSupplier storeId;
   private final long memberId;
 
-  /** Takes a store's IDs. An ID is not checked while it is 0. */
+  /** Creates the check for a store. An ID is not checked while it is 0. */
   public IdentityCheck(LongSupplier clusterId, LongSupplier storeId) {
     this(clusterId, storeId, 0);
   }
@@ -58,14 +61,14 @@ public final class IdentityCheck implements ServerInterceptor {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  /** The headers of an HTTP request that only that member of this cluster accepts. */
+  /** Returns the HTTP headers that address a request to the given PD member of this cluster. */
   public Map<String, String> headersFor(long member) {
     return Map.of(
         CLUSTER.name(), Long.toUnsignedString(clusterId.getAsLong()),
         MEMBER.name(), Long.toUnsignedString(member));
   }
 
-  /** Why an HTTP request with these headers is not for this server; null if it is. */
+  /** Returns an error message if the HTTP headers name another server, or else null. */
   public @Nullable String refusal(Function<String, @Nullable String> headers) {
     return refusal(
         headers.apply(CLUSTER.name()), headers.apply(STORE.name()), headers.apply(MEMBER.name()));
@@ -88,7 +91,7 @@ public final class IdentityCheck implements ServerInterceptor {
         : describe(kind, String.valueOf(expected), own);
   }
 
-  /** A refusal that makes the caller resolve the address again. */
+  /** Formats a mismatch error, which makes the caller resolve the address again. */
   public static String describe(String kind, String expected, long own) {
     return kind + " ID mismatch: expected " + expected + ", reached " + Long.toUnsignedString(own);
   }
@@ -104,7 +107,7 @@ public final class IdentityCheck implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  /** The calling side: sends the headers and reports refusals to the pool. */
+  /** The client side: sends the ID headers and reports mismatch errors to the pool. */
   record Caller(ServerTarget target, ChannelPool pool) implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
@@ -128,7 +131,8 @@ public final class IdentityCheck implements ServerInterceptor {
     }
 
     private Status check(Status status) {
-      // A server that is not PD, or has other access rules, refuses before it compares IDs.
+      // A server that is not PD, or has other access rules, rejects the call before it compares
+      // IDs.
       if (target.memberId() != 0
           && (status.getCode() == Status.Code.UNIMPLEMENTED
               || status.getCode() == Status.Code.PERMISSION_DENIED)) {

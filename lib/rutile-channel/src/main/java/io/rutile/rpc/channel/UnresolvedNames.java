@@ -6,11 +6,12 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the failed DNS lookups of our channels out of gRPC's log, which would get a stack trace at
- * every retry. The failed call reports the name. An application's own channels still log theirs.
+ * Suppresses gRPC's log messages about failed DNS lookups on Rutile's channels, which would print a
+ * stack trace at every retry. The failed call reports the host name instead. An application's own
+ * channels are not affected.
  */
 final class UnresolvedNames {
-  /** Held here, because a logger without a reference loses its filter. */
+  /** A strong reference: if the logger were garbage collected, its filter would be lost. */
   private static final Logger CHANNELS = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   /** The target of all our channels, which gRPC's log lines name. */

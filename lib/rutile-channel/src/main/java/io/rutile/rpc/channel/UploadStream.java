@@ -14,7 +14,7 @@ import java.util.concurrent.TimeoutException;
  * A client-streaming call that sends no faster than the receiver reads. Closing it cancels a call
  * that has not finished. Used by one thread, which it blocks.
  *
- * @param <Q> the chunks
+ * @param <Q> the chunk message type
  */
 public final class UploadStream<Q> implements AutoCloseable {
   private final ClientCall<Q, ?> call;
@@ -25,7 +25,7 @@ public final class UploadStream<Q> implements AutoCloseable {
   /**
    * Starts the call.
    *
-   * @param stallTimeout how long the receiver may accept nothing
+   * @param stallTimeout how long {@link #send} waits for the receiver to accept more data
    */
   public <R> UploadStream(ClientCall<Q, R> call, Duration stallTimeout) {
     this.call = call;

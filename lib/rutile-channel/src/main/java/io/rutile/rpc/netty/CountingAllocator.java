@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * socket copies them to direct buffers at once. Thread-safe.
  */
 public abstract class CountingAllocator extends AbstractByteBufAllocator {
-  /** A smaller buffer counts as this much, for the objects that track it on the heap. */
+  /** The minimum size counted for a buffer, which covers the heap objects that track it. */
   public static final int MIN_BYTES = 1 << 10;
 
   protected CountingAllocator() {

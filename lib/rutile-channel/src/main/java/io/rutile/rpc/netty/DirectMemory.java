@@ -31,7 +31,10 @@ public final class DirectMemory {
     serverProcess = true;
   }
 
-  /** Applications keep gRPC's allocator: they have no quotas, and unpooled buffers cost more. */
+  /**
+   * Whether outgoing channels use the server allocator. Client applications keep gRPC's allocator,
+   * because they have no quotas and unpooled buffers cost more.
+   */
   public static boolean isServerProcess() {
     return serverProcess;
   }

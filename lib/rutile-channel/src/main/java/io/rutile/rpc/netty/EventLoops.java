@@ -68,7 +68,10 @@ public final class EventLoops implements AutoCloseable {
     return group.next();
   }
 
-  /** Runs tasks on the {@link #current} loop after all its other tasks, before it polls again. */
+  /**
+   * Returns an executor that runs tasks at the end of the {@link #current} loop's iteration, after
+   * its other tasks and before it polls again.
+   */
   public Executor afterPass() {
     return ((SingleThreadEventLoop) current())::executeAfterEventLoopIteration;
   }

@@ -14,9 +14,11 @@ final class CertificateFile {
   private CertificateFile() {}
 
   /**
-   * @param role what the file is for, in error messages
-   * @return at least one certificate, in the order of the file
-   * @throws TlsException when there is none or one is corrupt
+   * Reads all certificates in the file.
+   *
+   * @param role the purpose of the file, for error messages
+   * @return at least one certificate, in file order
+   * @throws TlsException if the file has no certificate, or a corrupt one
    */
   static X509Certificate[] read(String role, Path path) {
     PemFile file = PemFile.read(role, path);

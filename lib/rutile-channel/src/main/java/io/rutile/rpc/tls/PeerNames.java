@@ -23,7 +23,7 @@ public final class PeerNames {
   private static final int DNS_NAME = 2;
   private static final int URI_NAME = 6;
 
-  /** Cached in the session, because every call is checked. */
+  /** A peer's parsed names. They are cached in the TLS session, because every call is checked. */
   private record Names(String name, List<String> all) {}
 
   private PeerNames() {}

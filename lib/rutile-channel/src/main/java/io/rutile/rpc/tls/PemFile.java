@@ -23,7 +23,10 @@ final class PemFile {
   private static final int MAX_BYTES = 16 << 20;
   private static final byte DER_SEQUENCE = 0x30;
 
-  /** At the start of a line, or right after a block whose file had no final newline. */
+  /**
+   * Matches a BEGIN marker at the start of a line, or directly after another block, as when files
+   * without a final newline are concatenated.
+   */
   private static final Pattern BEGIN =
       Pattern.compile("(?m)(?:^[ \\t]*|(?<=-----))-----BEGIN ([A-Z0-9 ]{1,40})-----");
 
@@ -75,7 +78,10 @@ final class PemFile {
     }
   }
 
-  /** Windows PowerShell redirects output as UTF-16. */
+  /**
+   * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes for redirected
+   * output.
+   */
   private static String text(byte[] bytes) {
     boolean utf16 = bytes.length >= 2 && (bytes[0] & 0xFE) == 0xFE && (bytes[1] & 0xFE) == 0xFE;
     return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
@@ -102,7 +108,10 @@ final class PemFile {
     }
   }
 
-  /** The error for a file that does not contain {@code wanted}; it says what is there instead. */
+  /**
+   * Returns the error for a file that has no {@code wanted} block. The message lists the blocks
+   * that it does have.
+   */
   TlsException lacks(String wanted) {
     if (blocks.isEmpty()) {
       return error(bytes.length == 0 ? "is empty" : "contains no PEM-encoded " + wanted);

@@ -100,7 +100,9 @@ final class PrivateKeyFile {
     return block;
   }
 
-  /** Null if the key cannot be of the same type as {@code publicKey}. */
+  /**
+   * Parses the key block. Returns null if the key cannot be of the same type as {@code publicKey}.
+   */
   private @Nullable PrivateKey parse(PemFile.Block block, PublicKey publicKey) {
     byte[] der = file.decode(block);
     return switch (block.label()) {
@@ -121,7 +123,7 @@ final class PrivateKeyFile {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(der));
       } catch (GeneralSecurityException e) {
-        // Each factory refuses the keys of the other algorithms.
+        // Wrong algorithm; try the next one.
       }
     }
     throw file.error("is corrupt, or not an RSA, EC or Ed25519 key");

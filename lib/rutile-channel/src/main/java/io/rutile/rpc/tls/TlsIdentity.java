@@ -38,9 +38,10 @@ public final class TlsIdentity implements AutoCloseable {
   public static final long RELOAD_MILLIS = 1_000;
 
   /**
-   * A resumed session keeps its certificates unchecked, even replaced or expired ones. The JDK
-   * cannot turn resumption off, so this is its shortest timeout. Other clients may ignore it, and
-   * resume until this server's files change.
+   * The session timeout. A resumed session does not recheck its certificates, even if they were
+   * replaced or have expired. The JDK cannot disable resumption, so the shortest timeout is used
+   * instead. Other clients may ignore the timeout, and resume sessions until this server's files
+   * change.
    */
   private static final int SESSION_SECONDS = 1;
 
@@ -76,7 +77,10 @@ public final class TlsIdentity implements AutoCloseable {
     onLoaded();
   }
 
-  /** New server contexts have new ticket keys, so that no client resumes a session from before. */
+  /**
+   * Rebuilds the server contexts. New contexts have new ticket keys, so that clients cannot resume
+   * sessions established with the old files.
+   */
   private void onLoaded() throws IOException {
     names.add(name());
     // gRPC clients offer only HTTP/2. A client that also offers HTTP/1.1 wants the HTTP API.

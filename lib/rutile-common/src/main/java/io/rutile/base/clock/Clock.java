@@ -14,8 +14,8 @@ public interface Clock {
   long monotonicNanos();
 
   /**
-   * CPU time of the calling thread, with an arbitrary origin. Where it cannot be measured, all time
-   * counts as CPU time.
+   * Returns the CPU time of the calling thread, with an arbitrary origin. Falls back to the
+   * monotonic clock where CPU time cannot be measured.
    */
   default long threadCpuNanos() {
     return monotonicNanos();
@@ -38,8 +38,8 @@ public interface Clock {
   }
 
   /**
-   * Blocks until the stage completes, as {@link CompletableFuture#join} does. Code that a
-   * simulation runs waits here, so that virtual time can pass meanwhile.
+   * Blocks until the stage completes, like {@link CompletableFuture#join}. Code that runs in
+   * simulations must wait through this method, so that virtual time can advance.
    */
   default <T extends @Nullable Object> T join(CompletionStage<T> stage) {
     return stage.toCompletableFuture().join();

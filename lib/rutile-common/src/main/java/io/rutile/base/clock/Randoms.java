@@ -6,7 +6,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * A factory of random number generators. Each user gets its own, named for its purpose, so that in
- * a simulation one user's draws do not affect another's. The generators are not thread-safe.
+ * a simulation one user's random sequence does not depend on another's. The generators are not
+ * thread-safe.
  */
 @FunctionalInterface
 public interface Randoms {

@@ -3,8 +3,9 @@ package io.rutile.base.clock;
 import java.util.ServiceLoader;
 
 /**
- * The JDK's clocks, which are good enough for timeouts. Leases need a clock that also counts
- * suspension, so {@code rutile-base}, which every server has, provides its own as a service.
+ * The JDK's clocks, which are good enough for timeouts. Leases need a clock that also counts the
+ * time during which the machine is suspended. {@code rutile-base}, which every server includes,
+ * provides such a clock through {@link ServiceLoader}.
  */
 final class SystemClock implements Clock {
   static final Clock INSTANCE =

@@ -1,6 +1,6 @@
 package io.rutile.base.codec;
 
-/** The four bytes that every key of a keyspace starts with in API V2: the mode, then the id. */
+/** Builds the four-byte key prefix of an API V2 keyspace: the mode byte, then the keyspace ID. */
 public final class KeyspacePrefix {
   private KeyspacePrefix() {}
 

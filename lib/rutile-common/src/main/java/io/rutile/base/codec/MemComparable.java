@@ -32,7 +32,10 @@ public final class MemComparable {
     return out;
   }
 
-  /** Encodes {@code plain[from, from + length)} to {@code out} at {@code at}; returns the end. */
+  /**
+   * Encodes {@code plain[from, from + length)} into {@code out}, starting at index {@code at}.
+   * Returns the index after the encoding.
+   */
   public static int encode(byte[] plain, int from, int length, byte[] out, int at) {
     int source = from;
     int end = from + length;

@@ -11,15 +11,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends a chain of futures. {@link CompletionStage}'s methods of the same names put a callback's
- * exception into the stage that they return, where it is lost unless that is read. These log it.
+ * Attaches the final callback to a chain of futures. The {@link CompletionStage} methods of the
+ * same names store a callback's exception in the returned stage, where it is lost if that stage is
+ * ignored. The methods here log the exception instead.
  */
 public final class Async {
   private static final Logger LOG = LoggerFactory.getLogger(Async.class);
 
   private Async() {}
 
-  /** The callback is responsible for the stage's failure. */
+  /**
+   * Runs the callback on completion. The callback must handle a failure of the stage, which is not
+   * logged.
+   */
   public static <T> void whenComplete(
       CompletionStage<T> stage, BiConsumer<? super T, ? super Throwable> callback) {
     stage.handle((value, failure) -> run(callback, value, failure));
@@ -33,7 +37,10 @@ public final class Async {
         stage.handleAsync((value, failure) -> run(callback, value, failure), executor), () -> {});
   }
 
-  /** For steps that may be skipped: a typed error of the stage is only logged at debug level. */
+  /**
+   * Runs the callback on success. Meant for optional steps: if the stage fails with a {@link
+   * RutileException}, that is logged only at debug level.
+   */
   public static <T> void thenAccept(CompletionStage<T> stage, Consumer<? super T> callback) {
     whenComplete(
         stage,

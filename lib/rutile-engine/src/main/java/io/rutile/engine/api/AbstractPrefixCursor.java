@@ -13,10 +13,16 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   private byte[] target = Bytes.EMPTY;
   private int prefix;
 
-  /** The underlying cursor's key; null if it is exhausted, at or after the end of the prefix. */
+  /**
+   * The underlying cursor's key. Null if the cursor is exhausted, which happens only at or after
+   * the end of the prefix.
+   */
   private byte @Nullable [] position;
 
-  /** There is no entry between this key and the position. Null if the cursor needs a seek. */
+  /**
+   * A key such that no entry lies between it and {@link #position}. Null if the cursor needs a
+   * seek.
+   */
   private byte @Nullable [] passed;
 
   /** Whether {@link #passed} is an entry that the cursor has stepped past, not a seek target. */
@@ -25,7 +31,8 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   private boolean valid;
 
   /**
-   * Seeks, and returns the first key at or after the target. May be null if it lacks the prefix.
+   * Seeks, and returns the first key at or after the target. May return null if that key lacks the
+   * prefix.
    */
   protected abstract byte @Nullable [] seekKey(byte[] key, int prefixLength);
 

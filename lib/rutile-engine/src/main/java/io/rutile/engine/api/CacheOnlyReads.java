@@ -4,11 +4,11 @@ import java.util.function.Supplier;
 
 /**
  * A scope in which the calling thread reads only memtables and the block cache. A lookup or cursor
- * move that needs a file, or that would skip many deleted entries, throws {@link
+ * move that needs file I/O, or that would skip many deleted entries, throws {@link
  * IncompleteReadException}.
  *
- * <p>The restriction belongs to the thread and not to a snapshot, so it holds for every reader that
- * the thread reaches. Cursors are opened and closed within the scope.
+ * <p>The restriction is per thread, not per snapshot, so it applies to every reader that the thread
+ * uses. Cursors are opened and closed within the scope.
  */
 public final class CacheOnlyReads {
   private static final ScopedValue<CacheOnlyReads> CURRENT = ScopedValue.newInstance();

@@ -5,7 +5,7 @@ import io.rutile.base.bytes.KeyRange;
 /**
  * A data file of the engine that has failed verification.
  *
- * @param range covers every key that the file holds or deletes
- * @param reason what the engine found, with the file's path
+ * @param range a range that covers every key that the file holds or deletes
+ * @param reason the engine's error message, including the file's path
  */
 public record CorruptFile(String name, Cf cf, KeyRange range, String reason) {}

@@ -4,7 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ranges of the write CF in which a snapshot has only deleted rows, so that scans can seek over
+ * Ranges of the write CF in which a snapshot has only deleted rows, so that scans can seek past
  * them. Scans find such ranges and report them for later snapshots. Keys have no data prefix.
  */
 public interface DeadRanges {
@@ -39,7 +39,7 @@ public interface DeadRanges {
   /** Reports a dead range that a scan of this snapshot has found. */
   void report(Range range);
 
-  /** The fewest deleted rows that are worth reporting. */
+  /** The minimum number of deleted rows in a range that is worth reporting. */
   int minRows();
 
   /** A view for a reader whose lower bound is {@code lower}. */

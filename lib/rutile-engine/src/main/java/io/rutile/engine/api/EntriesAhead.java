@@ -31,7 +31,7 @@ public final class EntriesAhead implements AutoCloseable {
     return size;
   }
 
-  /** Sets the number of entries, and resets {@link #cutBytes}. */
+  /** Sets the number of entries in the batch, and resets {@link #cutBytes}. */
   public void show(int entries) {
     size = entries;
     cut = 0;
@@ -47,7 +47,8 @@ public final class EntriesAhead implements AutoCloseable {
   }
 
   /**
-   * The length of each key's common prefix with the previous key; for the first, with the cursor's.
+   * The length of each key's common prefix with the previous key. The first key is compared with
+   * the cursor's current key.
    */
   public int[] shared() {
     return shared;

@@ -3,9 +3,9 @@ package io.rutile.engine.api;
 import java.util.List;
 
 /**
- * Finds an engine's corrupt data files and drops them. A failed read or compaction only raises a
- * suspicion; a file counts as corrupt once it has also failed verification. Thread-safe. All
- * methods but {@link #onSuspicion} may block on disk.
+ * Finds an engine's corrupt data files and drops them. A failed read or compaction only marks a
+ * file as suspect; the file counts as corrupt once it has also failed verification. Thread-safe.
+ * All methods but {@link #onSuspicion} may block on disk.
  */
 public interface FileIntegrity {
   /** For engines without data files. */
@@ -48,9 +48,9 @@ public interface FileIntegrity {
   /** The outcome of dropping a file. */
   enum Drop {
     DONE,
-    /** A compaction or an older snapshot still needs it; retry later. */
+    /** A compaction or an older snapshot still needs the file; retry later. */
     LATER,
-    /** It will be removed, without any other data, when the engine is closed. */
+    /** The file will be removed when the engine is closed. No other data is removed with it. */
     AT_CLOSE
   }
 
@@ -64,9 +64,10 @@ public interface FileIntegrity {
   void verify(String name);
 
   /**
-   * Verifies a file again if it was only unreadable and has not been passed to {@link #drop}.
+   * Verifies a corrupt file again, provided that it failed only because it was unreadable and has
+   * not been passed to {@link #drop}.
    *
-   * @return whether it is intact, and so no longer counts as corrupt
+   * @return whether the file is intact, and so no longer counts as corrupt
    */
   boolean recheck(CorruptFile file);
 

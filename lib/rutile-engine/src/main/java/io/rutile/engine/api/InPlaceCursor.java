@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * for long scans, where copying an entry costs more than stepping to the next.
  *
  * <p>The cursor may be moved and read only between {@link #hold} and {@link #release}, and the
- * engine cannot close during that time. So a caller holds it for a few hundred entries at a time,
- * not for one and not for the whole scan. The position survives a release. Addresses are valid
- * until the cursor moves or is closed.
+ * engine cannot close during that time. Callers should therefore hold it for a few hundred entries
+ * at a time, rather than per entry or for the whole scan. The position survives a release.
+ * Addresses are valid until the cursor moves or is closed.
  *
  * <p>Used by one thread at a time. The current entry is kept in fields, so that only moves are
  * virtual calls. Values are fetched lazily.
@@ -47,7 +47,10 @@ public abstract class InPlaceCursor implements AutoCloseable {
     return this;
   }
 
-  /** Reports entries that a request's scan has passed. The meter may end the scan by throwing. */
+  /**
+   * Reports the number of entries scanned to the request's meter, which may abort the scan by
+   * throwing.
+   */
   public final void charge(int entries) {
     if (meter != null) {
       meter.accept(entries);
@@ -77,10 +80,10 @@ public abstract class InPlaceCursor implements AutoCloseable {
   public abstract boolean prev();
 
   /**
-   * Returns a batch of the following entries, without moving. There are none where the engine has
-   * to step one by one, as at the end of an SST block.
+   * Returns a batch of the following entries, without moving the cursor. No entries are available
+   * where the engine has to step one by one, as at the end of an SST block.
    *
-   * @param most the maximum number of entries wanted
+   * @param most the maximum number of entries
    */
   public @Nullable EntriesAhead lookAhead(int most) {
     return null;

@@ -75,14 +75,18 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   void ingest(Cf cf, KeyRange range, List<Path> files, boolean move);
 
   /**
-   * Whether compaction is so far behind that ingests should wait: their files would pile up in L0
-   * and throttle all writes. As of the last {@link #maintain}; never blocks.
+   * Whether compaction is so far behind that ingests should wait, because their files would pile up
+   * in L0 and throttle all writes. Returns the state at the last {@link #maintain}, and never
+   * blocks.
    */
   default boolean isLevel0Backlogged() {
     return false;
   }
 
-  /** The range in which a compaction would free the most deleted data, if any is worth it. */
+  /**
+   * Returns the range in which a compaction would free the most deleted data, or empty if no range
+   * is worth compacting.
+   */
   default Optional<SparseRange> findDeletedSpace() {
     return Optional.empty();
   }

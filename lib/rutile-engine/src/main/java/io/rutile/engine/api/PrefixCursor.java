@@ -21,8 +21,7 @@ public interface PrefixCursor extends AutoCloseable {
    * Tries to do the same as {@link #seek} by stepping forward, which is much cheaper. It may give
    * up for any reason, which leaves the cursor invalid until the next seek.
    *
-   * @return the number of steps taken on success; on failure its bitwise complement, which is
-   *     negative
+   * @return the number of steps taken on success, or its bitwise complement (negative) on failure
    */
   int trySteps(byte[] key, int prefix, int maxSteps);
 

@@ -71,7 +71,7 @@ public interface RaftLog extends AutoCloseable {
   /**
    * Like {@link #purge(LongConsumer)}, for a disk that is low on space.
    *
-   * @param maxBytes lowers the log's target size
+   * @param maxBytes the target size of the log, if lower than the configured one
    */
   void purge(long maxBytes, LongConsumer laggard);
 

@@ -12,7 +12,8 @@ public interface WriteBatch extends AutoCloseable {
   int SHARED_LANE = 0;
 
   /**
-   * Apply workers' lanes are numbered from 1 up to this. A read searches each one that is in use.
+   * The highest lane number for apply workers, whose lanes are numbered from 1. A read searches
+   * every lane that is in use.
    */
   int LANES_MAX = 8;
 
@@ -23,9 +24,9 @@ public interface WriteBatch extends AutoCloseable {
   int LOCAL_LANE = LANES_MAX + 1;
 
   /**
-   * Lets the engine write this batch independently of those in other lanes, so that a crash may
-   * keep a later one and lose an earlier one. A key may pass from one lane to another only after a
-   * write in the {@link #SHARED_LANE}.
+   * Assigns the batch to a lane. The engine may write batches of different lanes independently, so
+   * a crash may keep a later batch and lose an earlier one. A key may move from one lane to another
+   * only after a write in the {@link #SHARED_LANE}.
    */
   void setLane(int lane);
 
@@ -34,9 +35,9 @@ public interface WriteBatch extends AutoCloseable {
   void delete(Cf cf, byte[] key);
 
   /**
-   * Deletes [start, end). The end must not be empty. In the write CF, a bound among a row's
-   * versions must be a versioned key: RocksDB seeks to it, and Bloom filters would take any other
-   * key for another row.
+   * Deletes [start, end). The end must not be empty. In the write CF, a bound that falls among a
+   * row's versions must be a versioned key: RocksDB seeks to the bound, and the Bloom filters would
+   * treat any other key as belonging to a different row.
    */
   void deleteRange(Cf cf, byte[] start, byte[] end);
 

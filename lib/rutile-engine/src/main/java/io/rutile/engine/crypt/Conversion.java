@@ -35,9 +35,9 @@ public final class Conversion {
   private Conversion() {}
 
   /**
-   * Maps the ID of each data key that the selected files use to one such file. Read-only.
+   * Maps the ID of each data key that the selected files use to one such file. Modifies no files.
    *
-   * @throws EngineException if a file cannot be read, for example behind a dangling link
+   * @throws EngineException if a file cannot be read, for example because it is a dangling link
    */
   public static Map<Long, Path> keysInUse(Path directory, Predicate<String> selected) {
     Map<Long, Path> inUse = new HashMap<>();

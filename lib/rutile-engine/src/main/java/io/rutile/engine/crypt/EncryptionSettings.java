@@ -44,10 +44,11 @@ public record EncryptionSettings(
   }
 
   /**
-   * Opens the data keys of the store in that directory. Returns null if it is unencrypted and
-   * encryption is off.
+   * Opens the data keys of the store in {@code directory}. Returns null if the store is unencrypted
+   * and encryption is off.
    *
-   * @param inUse the IDs of the keys that its files are encrypted with, each with one such file
+   * @param inUse the IDs of the keys that the store's files are encrypted with, each mapped to one
+   *     such file
    * @throws EngineException if one of those keys cannot be obtained
    * @throws KmsException if the master key is in a KMS that is unavailable
    */

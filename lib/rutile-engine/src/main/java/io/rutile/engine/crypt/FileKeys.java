@@ -93,8 +93,8 @@ public final class FileKeys {
         || previous.flatMap(old -> unseal(sealed, old, refusals)).isPresent()) {
       return;
     }
-    // Throws if the KMS refuses every request. Such a refusal does not prove that another master
-    // key sealed the file.
+    // Throws if the KMS rejects every request, in which case the failures above do not prove that
+    // another master key sealed the file.
     MasterKey unused = master.sealingKey();
     LOG.atWarn()
         .addKeyValue("path", file.setAside(clock.wallMillis()))
@@ -197,9 +197,9 @@ public final class FileKeys {
   private record Unsealed(MasterKey master, List<KeyFile.Entry> entries) {}
 
   /**
-   * Empty if the source does not have the right key.
+   * Decrypts the key file. Returns empty if the source does not have the right key.
    *
-   * @param refusals collects the messages of a KMS that refuses the request
+   * @param refusals collects the error messages if a KMS rejects the request
    */
   private static Optional<Unsealed> unseal(
       KeyFile.Sealed sealed, MasterKeySource source, List<String> refusals) {
@@ -234,7 +234,9 @@ public final class FileKeys {
   }
 
   /**
-   * @throws EngineException if that key, which the given file is encrypted with, is missing
+   * Checks that the data key of an encrypted file is available.
+   *
+   * @throws EngineException if the key is missing
    */
   void require(long keyId, Path encrypted) {
     if (!keys.containsKey(keyId)) {

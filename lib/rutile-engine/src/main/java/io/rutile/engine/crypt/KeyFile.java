@@ -44,7 +44,7 @@ final class KeyFile {
   /** The contents of the file; {@code wrapped} is null in format 1. */
   record Sealed(@Nullable WrappedKey wrapped, byte[] bytes) {}
 
-  /** Empty when there is no such file. */
+  /** Reads the file without decrypting it. Returns empty if it does not exist. */
   Optional<Sealed> sealed() {
     try {
       return Directories.mayExist(file)

@@ -6,7 +6,7 @@ package io.rutile.engine.crypt;
  * with a {@link KmsException}. Implementations are thread-safe.
  */
 public interface Kms {
-  /** Opens the service that settings of type {@code kms} name, without contacting it. */
+  /** Creates a client for the KMS that the settings name, without contacting the service. */
   @FunctionalInterface
   interface Connector {
     Kms connect(MasterKeySettings settings);

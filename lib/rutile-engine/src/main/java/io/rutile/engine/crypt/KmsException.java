@@ -10,12 +10,15 @@ import io.rutile.base.error.RutileException;
 public final class KmsException extends RutileException {
   /** The causes that callers distinguish. */
   public enum Kind {
-    /** No answer, a server error or throttling. The key may well be the right one. */
+    /**
+     * The KMS did not respond, or returned a server error or a throttling error. The key may still
+     * be correct.
+     */
     UNAVAILABLE,
     /** The request could not be made: a setting or the credentials are unusable. */
     MISCONFIGURED,
     /**
-     * The service refused. Services do not reliably distinguish a wrong key from a missing
+     * The KMS rejected the request. Services do not reliably distinguish a wrong key from a missing
      * permission.
      */
     REFUSED

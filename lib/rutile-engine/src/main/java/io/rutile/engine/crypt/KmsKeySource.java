@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * serialized, so that concurrent callers do not all request the same key.
  */
 final class KmsKeySource implements MasterKeySource {
-  /** A log backup task has one key for each time that a store started working on it. */
+  /** Bounds the cache. A log backup task gains a key each time a store starts working on it. */
   private static final int UNWRAPPED_KEYS_MAX = 1024;
 
   private final Kms kms;

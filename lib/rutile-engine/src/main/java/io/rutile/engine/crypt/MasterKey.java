@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The AES-256 key that encrypts data keys, and nothing else. It is either read from a file outside
- * the data directory (64 hexadecimal digits, as in TiKV), or unwrapped by a KMS. As a source it
- * provides only itself. Immutable.
+ * the data directory (64 hexadecimal digits, as in TiKV), or unwrapped by a KMS. As a {@link
+ * MasterKeySource}, it always returns itself. Immutable.
  */
 public final class MasterKey implements MasterKeySource {
   public static final int NONCE_BYTES = 12;

@@ -93,7 +93,10 @@ public record MasterKeySettings(
     }
   }
 
-  /** Messages never quote a value: a secret may have been put under the wrong key. */
+  /**
+   * Validates the settings. Error messages never quote a value, because a secret may have been put
+   * in the wrong setting.
+   */
   public MasterKeySettings {
     if (type.equals(KMS)) {
       require(!keyId.isBlank(), "a KMS master key needs key-id");
@@ -132,7 +135,7 @@ public record MasterKeySettings(
   }
 
   /**
-   * Reads a key file at once, but does not contact a KMS yet.
+   * Opens the master key source. A key file is read immediately, but a KMS is not contacted yet.
    *
    * @throws io.rutile.engine.api.EngineException if the key file cannot be used
    */

@@ -10,24 +10,24 @@ public interface MasterKeySource {
   Duration REFRESH_PERIOD = Duration.ofMinutes(10);
 
   /**
-   * The key to seal with.
+   * Returns the key for sealing new data.
    *
-   * @throws KmsException if a KMS does not provide it
+   * @throws KmsException if the key cannot be obtained from the KMS
    */
   MasterKey sealingKey();
 
   /**
    * Replaces the sealing key if the KMS key behind it has been rotated.
    *
-   * @throws KmsException if the KMS cannot tell; the sealing key is unchanged then
+   * @throws KmsException if the KMS request fails; the sealing key is then unchanged
    */
   default void refresh() {}
 
   /**
-   * The key that may open sealed bytes; empty if they come from another kind of source.
+   * Returns the key to try for unsealing data, or empty if another kind of source sealed it.
    *
-   * @param wrapped what is stored with those bytes; null if a key file sealed them
-   * @throws KmsException if a KMS does not provide it
+   * @param wrapped the wrapped key stored with the data; null if a key file sealed it
+   * @throws KmsException if the key cannot be obtained from the KMS
    */
   Optional<MasterKey> openingKey(@Nullable WrappedKey wrapped);
 }

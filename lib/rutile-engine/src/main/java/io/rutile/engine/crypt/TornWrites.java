@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
  * an encrypted one:
  *
  * <ul>
- *   <li>A file whose prefix is zeroed or truncated cannot be opened. Nothing in it was synced,
- *       since the prefix is written first. It gets a new prefix, and whatever follows reads as a
- *       torn tail.
+ *   <li>A file whose encryption header is zeroed or truncated cannot be opened. Nothing in it was
+ *       synced, since the header is written first. It gets a new header, and whatever follows reads
+ *       as a torn tail.
  *   <li>Zeros at the end of a MANIFEST decrypt to garbage, which counts as corruption. They are
  *       truncated, but only at a record boundary, because ciphertext may also end with zero bytes.
  * </ul>
@@ -92,7 +92,9 @@ public final class TornWrites {
     }
   }
 
-  /** The position from which only zeros follow, but not within the prefix. */
+  /**
+   * Returns the offset at which the file's trailing zeros begin, but at least the header's length.
+   */
   private static long startOfTrailingZeros(FileChannel channel) throws IOException {
     long end = channel.size();
     while (end > EncryptionHeader.BYTES) {

@@ -85,7 +85,7 @@ public final class DeadRangeIndex implements WriteTracker {
   private volatile List<Entry> entries = List.of();
 
   /**
-   * @param minRows the fewest deleted rows that scans report as a range
+   * @param minRows the minimum number of deleted rows in a range that scans report
    */
   public DeadRangeIndex(int minRows) {
     this.minRows = minRows;
@@ -125,7 +125,10 @@ public final class DeadRangeIndex implements WriteTracker {
     return succeeded -> endWrite(write);
   }
 
-  /** Numbers a write, which then calls {@link #onPut} or {@link #forget} before it is visible. */
+  /**
+   * Assigns the next write number. The write must then call {@link #onPut} or {@link #forget}
+   * before it becomes visible.
+   */
   private synchronized long numberWrite() {
     long write = lastWrite + 1;
     lastWrite = write;

@@ -53,7 +53,7 @@ public final class LogFormat {
     return Integer.rotateRight((int) crc.getValue(), 15) + CRC_MASK;
   }
 
-  /** The bytes that append a short payload to a log of that length. */
+  /** Encodes a short payload as a record to be appended to a log of {@code logBytes} bytes. */
   public static byte[] record(byte[] payload, long logBytes) {
     ByteBuffer out =
         ByteBuffer.allocate(payload.length + 2 * HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);

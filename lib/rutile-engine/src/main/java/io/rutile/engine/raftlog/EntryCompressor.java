@@ -19,7 +19,7 @@ final class EntryCompressor {
   private final long thresholdBytes;
 
   /**
-   * @param thresholdBytes size from which entries are compressed; 0 for none
+   * @param thresholdBytes the minimum size of an entry to compress; 0 disables compression
    */
   EntryCompressor(long thresholdBytes) {
     this.thresholdBytes = thresholdBytes == 0 ? Long.MAX_VALUE : thresholdBytes;

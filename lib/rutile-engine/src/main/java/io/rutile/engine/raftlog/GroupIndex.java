@@ -60,7 +60,10 @@ final class GroupIndex {
     return range.last();
   }
 
-  /** Assumes that the ring buffer is half full, as it is just after growing. */
+  /**
+   * Estimates the heap usage, assuming that the ring buffer is half full, as it is just after
+   * growing.
+   */
   synchronized long heapBytes() {
     return range.established() ? 2 * (range.last() - range.first() + 1) * SLOT_BYTES : 0;
   }
@@ -106,9 +109,9 @@ final class GroupIndex {
   }
 
   /**
-   * Indexes entries whose headers are in that segment at {@code base} plus their offset in the
-   * buffer. A replay that starts partway through a group's history may see an append below its
-   * first index.
+   * Indexes appended entries. An entry's header is in the segment at {@code base} plus its offset
+   * in the buffer. A replay that starts partway through a group's history may see an append below
+   * the group's first index.
    */
   synchronized void append(
       long segmentId, int base, LogChange.Entries entries, byte[] buffer, LiveBytes live) {
@@ -175,7 +178,10 @@ final class GroupIndex {
     return range.established() && rangeSegment == segmentId;
   }
 
-  /** The first entry at or after {@code from} in that segment or an older one, -1 for none. */
+  /**
+   * Returns the index of the first entry at or after {@code from} that is in this segment or an
+   * older one, or -1 if there is none.
+   */
   synchronized long firstUpTo(long segmentId, long from) {
     for (long index = Math.max(from, range.first()); index <= range.last(); index++) {
       if (segmentOf(locations[slot(index)]) <= segmentId) {

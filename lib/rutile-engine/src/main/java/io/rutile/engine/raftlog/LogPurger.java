@@ -108,7 +108,8 @@ final class LogPurger {
     }
     long live = oldest.liveBytes();
     long used = log.sumPositions();
-    // Most of the live entries in the newest closed segment are about to be truncated.
+    // Normally leave the newest closed segment alone: most of its live entries are about to be
+    // truncated.
     boolean settled = oldest.id + 1 < end || used > threshold;
     boolean worthwhile =
         live == 0

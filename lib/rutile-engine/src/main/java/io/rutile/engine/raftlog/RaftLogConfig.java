@@ -53,12 +53,12 @@ public record RaftLogConfig(
     return ConfigRecords.defaults(RaftLogConfig.class);
   }
 
-  /** Sizes for tests. */
+  /** Returns a configuration with small sizes, for tests. */
   public static RaftLogConfig small() {
     return ConfigRecords.with(defaults(), forSmallMachine());
   }
 
-  /** Setting overrides for a log that shares a small machine. */
+  /** Returns setting overrides for a store that shares a small machine with other servers. */
   public static Map<String, String> forSmallMachine() {
     return Map.of("raft-engine.target-file-size", "16MB", "raft-engine.purge-threshold", "256MB");
   }

@@ -40,8 +40,8 @@ final class Segment {
   private static final int GATE_STRIPES = 4;
 
   /**
-   * Only one page long: a larger write makes Linux cache a large folio, and every later append then
-   * dirties and syncs the whole folio.
+   * The source for zero-filling. It is only one page long: a larger write makes Linux cache a large
+   * folio, and every later append then dirties and syncs the whole folio.
    */
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(PAGE_BYTES).asReadOnlyBuffer();
 
@@ -166,8 +166,8 @@ final class Segment {
   }
 
   /**
-   * Returns false if the disk is full. That must not fail the append, whose frame is already in the
-   * file.
+   * Zero-fills [from, to), and returns false if the disk is full. A full disk must not fail the
+   * append, whose frame is already in the file.
    */
   private boolean preallocate(long from, long to) throws IOException {
     try {
@@ -182,8 +182,8 @@ final class Segment {
   }
 
   /**
-   * Extends a write that begins a page to the end of that page. Otherwise the kernel would first
-   * read the page from the disk, unless it is still cached from when the file was filled. Encrypted
+   * Pads a write that starts a new page to the end of that page. Otherwise the kernel would first
+   * read the page from disk, unless it is still cached from when the file was filled. Encrypted
    * padding would expose the key stream of the next frames, so only plain files are padded.
    */
   private void padLastPage(long from, ByteBuffer staging) {

@@ -93,7 +93,7 @@ final class SegmentDirectory {
     return new MarkFile(path, 1);
   }
 
-  /** Holds the sequence of the last frame that is known to be durable. */
+  /** Returns the mark that holds the sequence of the last frame known to be durable. */
   MarkFile synced() {
     return synced;
   }

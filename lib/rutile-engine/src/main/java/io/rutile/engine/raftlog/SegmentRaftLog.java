@@ -125,7 +125,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  /** Whether the directory holds a log, or what is left of one. */
+  /** Whether the directory holds a log, or the remains of one. */
   public static boolean exists(Path path) {
     try {
       return SegmentDirectory.hasLog(path);

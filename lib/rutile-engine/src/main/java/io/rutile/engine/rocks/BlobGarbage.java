@@ -9,10 +9,10 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Lets RocksDB rewrite all blob files of a column family while their garbage ratio is too high. By
- * default it rewrites only the oldest quarter of the files. That rounds down to zero with three
- * files, and never reaches the garbage in newer files while the oldest stay live. Called within the
- * engine's gate; thread-safe.
+ * Lets RocksDB's blob GC rewrite all blob files of a column family while their garbage ratio is too
+ * high. By default it rewrites only the oldest quarter of the files. With three files that rounds
+ * down to zero, and it never reaches the garbage in newer files while the oldest stay live. Called
+ * within the engine's gate; thread-safe.
  */
 final class BlobGarbage {
   static final double AGE_CUTOFF = 0.25;
@@ -26,7 +26,10 @@ final class BlobGarbage {
     this.families = families;
   }
 
-  /** Changing the option makes RocksDB schedule the resulting compactions. */
+  /**
+   * Updates each CF's blob GC age cutoff to suit its garbage ratio. Changing the option makes
+   * RocksDB schedule the resulting compactions.
+   */
   synchronized void review(RocksConfig config) throws RocksDBException {
     for (Cf cf : Cf.values()) {
       ColumnFamilyHandle family = families[cf.ordinal()];

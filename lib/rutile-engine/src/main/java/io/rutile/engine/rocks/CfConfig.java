@@ -141,8 +141,8 @@ public record CfConfig(
   }
 
   /**
-   * A copy for an engine with flow control. RocksDB's own write stalls, which stop the writes to
-   * all CFs at once, are moved far above the levels that flow control allows.
+   * Returns a copy for an engine with flow control. RocksDB's own write stalls stop the writes to
+   * all CFs at once, so their thresholds are raised far above those of flow control.
    */
   CfConfig withFlowControl() {
     return ConfigRecords.with(

@@ -18,13 +18,16 @@ final class CursorOptions {
     RANGE,
     /** Like {@link #RANGE}, but reused for one range after another. */
     POOLED_RANGE,
-    /** Gives up on a move that skips many deleted entries. */
+    /** Unbounded; a move gives up if it would skip many deleted entries. */
     NEARBY,
     /** Stays within the row of its seek target, and consults Bloom filters. */
     ROW
   }
 
-  /** Beyond this many deleted entries, it is cheaper to create a cursor bounded by the key. */
+  /**
+   * The number of deleted entries that a move may skip. Beyond that, it is cheaper to create a
+   * cursor bounded by the key.
+   */
   private static final int NEARBY_SKIPPED_MAX = Threshold.of(64);
 
   private final org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
@@ -32,8 +35,9 @@ final class CursorOptions {
   private @Nullable IteratorBounds bounds;
 
   /**
-   * @param lower empty for no bound, like {@code upper}
-   * @param snapshot null for the current state
+   * @param lower the inclusive lower bound; empty for none
+   * @param upper the exclusive upper bound; empty for none
+   * @param snapshot the snapshot to read, or null for the current state
    */
   CursorOptions(
       byte[] lower, byte[] upper, ReadOptions options, @Nullable Snapshot snapshot, Use use) {
@@ -46,8 +50,9 @@ final class CursorOptions {
     if (use == Use.NEARBY || cacheOnly) {
       reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
     }
-    // RocksDB's prefix_seek_opt_in_only would force total order on row cursors too. After a filter
-    // excludes a file, such a cursor reads the first block of the level's next file.
+    // Set the seek mode per cursor. RocksDB's prefix_seek_opt_in_only would force total order on
+    // row cursors too, which would then read the first block of the level's next file whenever a
+    // filter excludes a file.
     reads.setTotalOrderSeek(use != Use.ROW).setPrefixSameAsStart(use == Use.ROW);
     if (snapshot != null) {
       reads.setSnapshot(snapshot);
@@ -75,7 +80,7 @@ final class CursorOptions {
     return bound;
   }
 
-  /** Null unless the bounds can change. */
+  /** Returns the mutable bounds of a pooled range cursor, or null for any other cursor. */
   @Nullable IteratorBounds bounds() {
     return bounds;
   }

@@ -28,7 +28,7 @@ import org.rocksdb.ColumnFamilyHandle;
  * <p>Called within the engine's gate, by any thread.
  */
 final class DeletedSpace {
-  /** A range is worth compacting when this share of its entries is deleted. */
+  /** A range is worth compacting when this fraction of its entries is deleted. */
   private static final double DELETED_SHARE = 0.2;
 
   /**
@@ -39,7 +39,10 @@ final class DeletedSpace {
 
   private static final long MIN_TOMBSTONES = 10_000;
 
-  /** How many of the files with the most tombstones a pass evaluates in each column family. */
+  /**
+   * The number of files that a pass evaluates in each CF. Those with the most tombstones are
+   * chosen.
+   */
   private static final int CANDIDATES = 256;
 
   private static final int MAX_NOTED = 4096;
@@ -59,7 +62,7 @@ final class DeletedSpace {
   private final RangeEstimates estimates;
   private final Queue<Span> deletedRanges = new LinkedBlockingQueue<>(MAX_NOTED);
 
-  /** What is left of the current pass; null between passes. Guarded by {@code this}. */
+  /** The remaining ranges of the current pass; null between passes. Guarded by {@code this}. */
   private @Nullable Iterator<Garbage> pass;
 
   DeletedSpace(SstCatalog catalog, ColumnFamilyHandle[] families, RangeEstimates estimates) {
@@ -68,14 +71,16 @@ final class DeletedSpace {
     this.estimates = estimates;
   }
 
-  /** A range that does not fit in the queue is left to RocksDB's own compactions. */
+  /**
+   * Queues a deleted range. If the queue is full, the range is left to RocksDB's own compactions.
+   */
   void onRangeDeleted(Span range) {
     deletedRanges.offer(range);
   }
 
   /**
-   * The next range that is worth compacting, best first. A pass lists the files once, and ends with
-   * an empty result.
+   * Returns the next range that is worth compacting, most garbage first. Each pass lists the files
+   * once, and ends by returning empty.
    */
   synchronized Optional<SparseRange> worst() {
     for (Span range = deletedRanges.poll(); range != null; range = deletedRanges.poll()) {

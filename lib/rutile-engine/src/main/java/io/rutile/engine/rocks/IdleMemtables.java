@@ -17,13 +17,13 @@ import org.slf4j.LoggerFactory;
 final class IdleMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(IdleMemtables.class);
 
-  /** A smaller memtable is not worth flushing to its own file. */
+  /** The minimum size of an idle memtable that is worth flushing. */
   static final long BYTES_MIN = 16L << 20;
 
   /** A memtable is idle if it changes by at most 1% over this many checks. */
   static final int IDLE_CHECKS = 10;
 
-  /** A smaller WAL does not justify flushing a file for every column family. */
+  /** The minimum WAL size that justifies flushing every column family. */
   static final long WAL_BYTES_MIN = 64L << 20;
 
   /** The engine is idle if a period of {@link #IDLE_CHECKS} adds at most 1/20 of the WAL's size. */
@@ -46,7 +46,7 @@ final class IdleMemtables {
     this.quietChecks = new int[families.length];
   }
 
-  /** Counts a write; any thread may call. */
+  /** Counts a write. May be called from any thread. */
   void onWrite(long bytes) {
     writtenBytes.add(bytes);
   }
@@ -83,7 +83,10 @@ final class IdleMemtables {
     }
   }
 
-  /** The memtable's size, plus what its tombstones delete at the mean on-disk size of an entry. */
+  /**
+   * Estimates the bytes that a flush would eventually free: the memtable's size, plus the mean
+   * on-disk entry size for each of its tombstones.
+   */
   private double bytesAtStake(ColumnFamilyHandle family) throws RocksDBException {
     long tombstones = database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table");
     long live = database.getLongProperty(family, "rocksdb.estimate-num-keys");

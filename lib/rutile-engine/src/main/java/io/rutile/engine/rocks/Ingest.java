@@ -18,7 +18,9 @@ import org.rocksdb.RocksDBException;
  */
 record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, boolean move) {
 
-  /** Call within the engine's gate. A failure leaves the files where they were. */
+  /**
+   * Ingests the files. Call within the engine's gate. A failure leaves the files where they were.
+   */
   void run() throws RocksDBException {
     try {
       attempt(/* blockingFlush= */ false);

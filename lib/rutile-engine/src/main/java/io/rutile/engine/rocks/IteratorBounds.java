@@ -7,8 +7,8 @@ import org.rocksdb.DirectSlice;
 import org.rocksdb.ReadOptions;
 
 /**
- * The bounds of an iterator that serves one range after another. RocksDB keeps pointers to them,
- * and allows them to change before a seek. Owned by the iterator, and freed after it.
+ * The mutable bounds of an iterator that is reused for several ranges. RocksDB keeps pointers to
+ * them, and allows them to change before a seek. Owned by the iterator, and freed after it.
  */
 final class IteratorBounds implements AutoCloseable {
   static final int KEY_BYTES_MAX = Threshold.of(256);
@@ -33,7 +33,7 @@ final class IteratorBounds implements AutoCloseable {
     return to.length > 0 && Math.max(from.length, to.length) <= KEY_BYTES_MAX;
   }
 
-  /** The iterator's next move must be a seek. */
+  /** Replaces the bounds. The iterator's next move must be a seek. */
   void set(byte[] from, byte[] to) {
     if (!fit(from, to)) {
       throw new IllegalArgumentException("the bounds do not fit a pooled iterator");

@@ -21,19 +21,19 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * One pass over a WAL or MANIFEST. As in RocksDB's reader, an invalid fragment ends its block, and
- * the pass continues with the next.
+ * Checks the records of a WAL or MANIFEST in one pass. As in RocksDB's reader, an invalid fragment
+ * ends its block, and the scan continues with the next block.
  */
 final class LogScan {
-  /** A write that finds the disk full stops at the end of a file system block. */
+  /** A write that fails on a full disk is cut off at a file system block boundary. */
   private static final int MIN_DISK_BLOCK_BYTES = 1 << 10;
 
-  /** What follows the last of the leading valid records. */
+  /** What follows the initial run of valid records. */
   enum End {
     NOTHING,
     /** The valid first part of a record, as left by a full disk. */
     HALF_RECORD,
-    /** Corruption, or a write that a crash tore. */
+    /** Corruption, or a torn write after a crash. */
     GARBAGE
   }
 
@@ -55,7 +55,7 @@ final class LogScan {
   static LogScan of(Path file, DataFiles files) throws IOException {
     LogScan scan = new LogScan(file);
     scan.diskBytes = Files.size(file);
-    if (scan.diskBytes > 0) { // an empty file has no encryption prefix either
+    if (scan.diskBytes > 0) { // an empty file has no encryption header either
       scan.prefixBytes = scan.diskBytes - files.size(file);
       scan.read(files);
     }
@@ -66,7 +66,7 @@ final class LogScan {
     return file;
   }
 
-  /** The size on disk of the file without any contents. */
+  /** Returns the on-disk size of an empty log: the length of the encryption header, if any. */
   long emptyBytes() {
     return prefixBytes;
   }
@@ -120,13 +120,17 @@ final class LogScan {
       hasRecord |= !withinRecord && end == End.NOTHING;
       at = next;
     }
-    // The end of a block that is too short for a header is padding.
+    // Trailing bytes are padding if the block has no room for another header. Otherwise the header
+    // is truncated.
     if (at < block.limit() && at + HEADER_BYTES <= BLOCK_BYTES) {
       endWith(cutEnd());
     }
   }
 
-  /** Whether the fragment's checksum fits a payload that ends within the file. */
+  /**
+   * Whether the fragment's checksum matches a shorter payload that ends within the file, which
+   * means that only its length field is corrupt.
+   */
   private static boolean hasCorruptLength(ByteBuffer block, int at) {
     CRC32C crc = new CRC32C();
     for (int i = at + TYPE_OFFSET; i < block.limit(); i++) {

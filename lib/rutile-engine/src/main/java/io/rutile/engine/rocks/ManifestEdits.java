@@ -48,7 +48,9 @@ final class ManifestEdits {
   }
 
   /**
-   * @throws EngineException of kind CORRUPTION unless CURRENT names a MANIFEST that exists
+   * Returns the path of the MANIFEST that CURRENT names.
+   *
+   * @throws EngineException of kind CORRUPTION if there is no such file
    */
   static Path currentManifest(Path directory, DataFiles files) throws IOException {
     Path manifest = directory.resolve(currentName(directory, files));
@@ -58,7 +60,7 @@ final class ManifestEdits {
     return manifest;
   }
 
-  /** The name in CURRENT. An open database may replace that file at any time. */
+  /** Returns the MANIFEST name in CURRENT. An open database may replace that file at any time. */
   static String currentName(Path directory, DataFiles files) throws IOException {
     try (InputStream in = files.read(directory.resolve(EngineDirectory.CURRENT))) {
       String name = new String(in.readAllBytes(), StandardCharsets.US_ASCII).strip();

@@ -49,9 +49,9 @@ final class ManifestMark extends AbstractEventListener {
   }
 
   /**
-   * Call before the database is opened.
+   * Verifies the MANIFEST against the mark. Call before the database is opened.
    *
-   * @throws EngineException of kind CORRUPTION if the MANIFEST lacks what was synced
+   * @throws EngineException of kind CORRUPTION if synced bytes are missing or corrupt
    */
   synchronized void check() throws IOException {
     long[] synced = mark.read().orElse(null);

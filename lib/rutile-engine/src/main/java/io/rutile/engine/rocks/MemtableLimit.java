@@ -19,7 +19,7 @@ final class MemtableLimit {
   private final AtomicLong uncheckedBytes = new AtomicLong();
 
   /**
-   * @param limitBytes 0 for none
+   * @param limitBytes the limit on the total size of the memtables; 0 for none
    */
   MemtableLimit(RocksDB database, long limitBytes) {
     this.database = database;
@@ -32,8 +32,8 @@ final class MemtableLimit {
   }
 
   /**
-   * Stalls a write only while a flush is running. If flushes fail, the write must reach RocksDB to
-   * get the error.
+   * Checks whether a write may proceed. A write is stalled only while a flush is running: if
+   * flushes are failing, it must reach RocksDB to get the error.
    *
    * @throws RocksDBException with a transient status, if the write has to wait
    */

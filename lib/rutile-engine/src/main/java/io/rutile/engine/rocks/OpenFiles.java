@@ -33,8 +33,8 @@ final class OpenFiles {
   }
 
   /**
-   * Leaves a quarter of the limit, and no less than {@link #RESERVED}, to connections, logs and the
-   * files of compactions. Clients' connections get an eighth.
+   * Leaves a quarter of the limit, and no less than {@link #RESERVED}, for connections, logs and
+   * compaction files. Client connections get an eighth of the limit.
    */
   static int allowed(int configured, long limit) {
     long most = Math.max(limit / 4, Math.min(limit / 4 * 3, limit - RESERVED));

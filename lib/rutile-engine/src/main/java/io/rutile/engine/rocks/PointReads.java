@@ -13,7 +13,7 @@ final class PointReads implements AutoCloseable {
   private final ReadOptions cacheOnly;
 
   /**
-   * @param snapshot null for the current state
+   * @param snapshot the snapshot to read, or null for the current state
    */
   PointReads(@Nullable Snapshot snapshot) {
     anyTier = new ReadOptions().setValueSizeSoftLimit(EngineReader.MULTI_GET_BYTES);
@@ -23,7 +23,7 @@ final class PointReads implements AutoCloseable {
     cacheOnly = new ReadOptions(anyTier).setReadTier(ReadTier.BLOCK_CACHE_TIER);
   }
 
-  /** The options for the calling thread. */
+  /** Returns the options for the calling thread's read tier. */
   ReadOptions options() {
     return CacheOnlyReads.isActive() ? cacheOnly : anyTier;
   }

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 
 /**
- * A scan's lease on one of a snapshot's pooled iterators, which closing returns to the pool. Used
- * by one thread.
+ * An iterator borrowed from a snapshot's pool, and returned to the pool on close. Used by one
+ * thread.
  */
 final class PooledIterator implements GuardedIterator {
   private final RocksSnapshot owner;

@@ -33,14 +33,18 @@ final class RangeDeletions {
   private static final Logger LOG = LoggerFactory.getLogger(RangeDeletions.class);
 
   /**
-   * How many keys, by RocksDB's estimate, may share a memtable with the deletion that covers them.
+   * The maximum number of keys, by RocksDB's estimate, that may share a memtable with the range
+   * deletion that covers them.
    */
   private static final int COVERED_MAX = Threshold.of(64);
 
-  /** The most that point deletes may add to a batch, which is on the heap. */
+  /** The maximum number of bytes that point deletes may add to a batch, which is on the heap. */
   private static final int POINT_BYTES_MAX = Threshold.of(4 << 20);
 
-  /** A range may hold this many times more tombstones than keys, so that flushes stay rare. */
+  /**
+   * A range that is deleted key by key may contain this many existing tombstones per allowed key,
+   * so that flushes stay rare.
+   */
   private static final long TOMBSTONES_PER_KEY = 2;
 
   private RangeDeletions() {}
@@ -48,7 +52,7 @@ final class RangeDeletions {
   /**
    * Returns an equivalent batch that is cheaper for reads. May wait for a flush.
    *
-   * @param keysMax a range with up to this many keys is deleted key by key
+   * @param keysMax the maximum number of keys in a range that is deleted key by key
    * @param ranges receives each range that the batch deletes
    */
   static EncodedBatch resolve(
@@ -137,7 +141,7 @@ final class RangeDeletions {
     try {
       engine.flush(cf);
     } catch (EngineException e) {
-      // Deletions are what frees a full disk, so they must not depend on a flush.
+      // Deletions are needed to free a full disk, so they must not depend on a successful flush.
       LOG.warn("failed to flush before deleting a range; reads of the range may be slow", e);
     }
   }

@@ -23,8 +23,8 @@ final class RangeEstimates {
   private static final byte[] PAST_ALL_KEYS = pastAllKeys();
 
   /**
-   * A file that holds a smaller share of the range is not sampled, because L0 files overlap every
-   * region.
+   * A file that holds less than this fraction of the range is not sampled. This excludes most L0
+   * files, which overlap every region.
    */
   private static final double MIN_SAMPLED_SHARE = 0.01;
 
@@ -50,8 +50,9 @@ final class RangeEstimates {
   }
 
   /**
-   * Uncompressed bytes, which is TiKV's unit for region sizes. RocksDB omits blob files, so the
-   * range is assumed to have the same share of them as of the SST files.
+   * Estimates the range's uncompressed size, which is how TiKV measures regions. RocksDB's estimate
+   * omits blob files, so the range is assumed to have the same fraction of them as of the SST
+   * files.
    */
   long bytes(Cf cf, ColumnFamilyHandle family, byte[] start, byte[] end) throws RocksDBException {
     long inMemory = size(database, family, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
@@ -77,7 +78,7 @@ final class RangeEstimates {
     return new CompactionCost(fileBytes(family, start, end), wholeFiles);
   }
 
-  /** Entries in memtables, by RocksDB's estimate. */
+  /** Estimates the number of the range's entries in memtables. */
   long keysInMemory(ColumnFamilyHandle family, byte[] start, byte[] end) {
     try (Slice from = new Slice(start);
         Slice to = new Slice(bound(end))) {
@@ -85,7 +86,7 @@ final class RangeEstimates {
     }
   }
 
-  /** Entries other than tombstones. */
+  /** Estimates the number of the range's entries, excluding tombstones. */
   long keys(ColumnFamilyHandle family, byte[] start, byte[] end) {
     return keysInMemory(family, start, end)
         + prorate(family, start, end, fileBytes(family, start, end), SstSummary::puts);
@@ -147,7 +148,10 @@ final class RangeEstimates {
         * Math.min(1, overlap / (double) Math.max(1, span));
   }
 
-  /** Bytes of all live SST files. RocksDB's properties would add them up under its mutex. */
+  /**
+   * Returns the total size of the live SST files. This avoids RocksDB's size properties, which sum
+   * the files under its mutex.
+   */
   static long allFileBytes(RocksDB database, ColumnFamilyHandle family) {
     return size(database, family, Bytes.EMPTY, Bytes.EMPTY, SizeApproximationFlag.INCLUDE_FILES);
   }

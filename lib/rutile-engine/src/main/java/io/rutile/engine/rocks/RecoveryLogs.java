@@ -43,6 +43,8 @@ final class RecoveryLogs {
   }
 
   /**
+   * Repairs the WAL and MANIFEST files as described above.
+   *
    * @throws EngineException of kind CORRUPTION if RocksDB could overlook a gap in the WAL
    */
   static RecoveryLogs prepare(Path directory, DataFiles files) throws IOException {
@@ -74,7 +76,10 @@ final class RecoveryLogs {
     }
   }
 
-  /** Whether the WAL is damaged, but only by the incomplete records that a full disk leaves. */
+  /**
+   * Whether the WAL has invalid records, all of which are the incomplete records that a full disk
+   * leaves.
+   */
   boolean hasOnlyHalfRecords() {
     return wals.stream().noneMatch(wal -> wal.end() == End.GARBAGE)
         && wals.stream().anyMatch(wal -> wal.end() == End.HALF_RECORD);

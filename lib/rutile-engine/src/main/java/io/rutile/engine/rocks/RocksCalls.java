@@ -20,7 +20,10 @@ record RocksCalls(String name, UseGate gate, Runnable onStall) {
   private static final Logger LOG = LoggerFactory.getLogger(RocksCalls.class);
   private static final long MAX_BACKOFF_MILLIS = 50;
 
-  /** About half a second. Shorter write stalls are routine. */
+  /**
+   * The number of attempts, about half a second's worth, before a stall is reported. Shorter write
+   * stalls are routine.
+   */
   private static final long QUIET_ATTEMPTS = 32;
 
   interface Query<T> {
@@ -70,7 +73,7 @@ record RocksCalls(String name, UseGate gate, Runnable onStall) {
     }
   }
 
-  /** False if interrupted. */
+  /** Sleeps before a retry. Returns false if interrupted. */
   private static boolean backOff(long attempt) {
     Clock clock = Clock.system();
     long millis = Math.min(attempt, MAX_BACKOFF_MILLIS);

@@ -184,7 +184,7 @@ public record RocksConfig(
     return ConfigRecords.defaults(RocksConfig.class).with(forSmallMachine());
   }
 
-  /** Setting overrides for an engine that shares a small machine. */
+  /** Returns setting overrides for a store that shares a small machine with other servers. */
   public static Map<String, String> forSmallMachine() {
     Map<String, String> items = new HashMap<>();
     items.put("storage.block-cache.capacity", "32MB");
@@ -202,7 +202,7 @@ public record RocksConfig(
     return items;
   }
 
-  /** The indexes that are switched on, with a server's limits. */
+  /** Returns the options of the enabled indexes, with a server's default limits. */
   public IndexOptions indexes(long rowCacheBytes) {
     return IndexOptions.defaults(rowCacheBytes)
         .only(rowCache, deadRangeIndex, lockIndex, writeStaging);

@@ -60,7 +60,10 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     bounds = options.bounds();
   }
 
-  /** Gives a {@linkplain CursorOptions.Use#POOLED_RANGE pooled} cursor its next range. */
+  /**
+   * Sets the range of a {@linkplain CursorOptions.Use#POOLED_RANGE pooled} cursor that is being
+   * reused.
+   */
   void setBounds(byte[] lower, byte[] upper) {
     int slot = gate().enter();
     try {
@@ -122,7 +125,10 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     }
   }
 
-  /** Requests for a hot row seek to it repeatedly, so a pooled cursor is often already in place. */
+  /**
+   * Seeks, unless the cursor is already at the target. Requests for a hot row seek to it
+   * repeatedly, so a pooled cursor often is.
+   */
   boolean seekUnlessThere(byte[] key, int prefix) {
     if (isAt(key, prefix)) {
       return true;
@@ -132,7 +138,10 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     return valid;
   }
 
-  /** Relies on there being no entry between the last seek's target and the current key. */
+  /**
+   * Whether a seek to {@code key} would end at the current entry. Relies on there being no entry
+   * between the last seek's target and the current key.
+   */
   private boolean isAt(byte[] key, int prefix) {
     byte[] last = sought;
     return valid
@@ -233,8 +242,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   /**
-   * A cursor that had a cache miss or a read error on an index block or a table may keep failing,
-   * so it is not reused.
+   * Whether the cursor may return to a pool. After a cache miss or a read error on an index block
+   * or a table, it may keep failing.
    */
   boolean isReusable() {
     return !failed;

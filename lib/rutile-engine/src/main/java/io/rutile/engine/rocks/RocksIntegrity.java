@@ -40,8 +40,9 @@ import org.slf4j.LoggerFactory;
  * Tracks the corrupt SST files of one open database. The state is only in memory: after a restart,
  * the caller must verify the files again.
  *
- * <p>A corrupt file can fail every compaction until it is dropped, and its repair needs writes. So
- * meanwhile writes do not wait for compactions. Thread-safe.
+ * <p>A corrupt file can fail every compaction until it is dropped, and repairing it requires
+ * writes. Write stalls that wait for compactions are therefore disabled in the meantime.
+ * Thread-safe.
  */
 final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(RocksIntegrity.class);
@@ -120,7 +121,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     }
   }
 
-  /** Returns whether the file is corrupt. One that a compaction has deleted meanwhile is not. */
+  /**
+   * Verifies a file, and returns whether it is corrupt. Returns false if a compaction has deleted
+   * it meanwhile.
+   */
   private boolean check(String name) {
     String reason = failureOf(name);
     LiveFileMetaData file = reason == null ? null : liveFiles().get(name);
@@ -322,7 +326,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return List.copyOf(files.values());
   }
 
-  /** The second phase, after the database has closed cleanly: removes them from the MANIFEST. */
+  /**
+   * The second phase of closing, after the database has closed cleanly: removes the abandoned files
+   * from the MANIFEST.
+   */
   void remove(List<LiveFileMetaData> abandoned, DataFiles files) {
     try {
       for (LiveFileMetaData file : abandoned) {
@@ -345,7 +352,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return files;
   }
 
-  /** RocksDB's names begin with a slash. */
+  /** Returns the file's base name. RocksDB reports names with a leading slash. */
   private static String nameOf(LiveFileMetaData file) {
     return file.fileName().substring(file.fileName().lastIndexOf('/') + 1);
   }

@@ -292,7 +292,7 @@ public final class RocksKvEngine implements KvEngine {
           try (CompactRangeOptions callOptions = new CompactRangeOptions()) {
             callOptions.setExclusiveManualCompaction(false);
             if (bottommost) {
-              // Files that this compaction has just written to the last level are not redone.
+              // Skips the files that this compaction has just written to the last level.
               callOptions.setBottommostLevelCompaction(
                   CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
             }

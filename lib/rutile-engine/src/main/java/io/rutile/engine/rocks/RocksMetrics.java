@@ -29,7 +29,8 @@ final class RocksMetrics {
   private static final long MILLIS_PER_SECOND = 1_000;
 
   /**
-   * A level with more files has its compression remeasured only when its file count changes much.
+   * A level with more files than this has its compression ratio recomputed only when its file count
+   * changes by over 10%.
    */
   private static final int WALKED_FILES_MAX = 256;
 
@@ -157,7 +158,7 @@ final class RocksMetrics {
           new Histogram(HistogramType.BYTES_PER_READ, "bytes_per_read", "bytes_per_read"),
           new Histogram(HistogramType.BYTES_PER_WRITE, "bytes_per_write", "bytes_per_write"));
 
-  /** Write stall causes: TiKV's label by RocksDB's name. */
+  /** Maps RocksDB's names of write stall causes to TiKV's labels. */
   private static final Map<String, String> STALLS =
       Map.of(
           "l0-file-count-limit-delays", "level0_file_limit_slowdown",
@@ -186,7 +187,7 @@ final class RocksMetrics {
     return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
   }
 
-  /** Only what flow control needs; sizes are zero. */
+  /** Reads only the statistics that flow control needs. The sizes in the result are zero. */
   EngineStatistics backlog() throws RocksDBException {
     Reading reading = new Reading();
     for (Cf cf : Cf.values()) {
@@ -244,7 +245,7 @@ final class RocksMetrics {
         delayed > 0 || stopped > 0);
   }
 
-  /** Avoids the properties that RocksDB returns as string maps. */
+  /** Reads the disk usage without the properties that RocksDB returns as string maps. */
   DiskUse diskUse() throws RocksDBException {
     long files = 0;
     long tables = 0;

@@ -108,12 +108,12 @@ final class RocksOpener {
 
   /**
    * Opens the database, retrying in a more tolerant recovery mode if necessary. A write that hits a
-   * full disk leaves half a record in the WAL. RocksDB resumes by starting a new WAL and flushing
-   * each column family. After a crash between those steps, recovery mistakes the half record for
-   * lost data.
+   * full disk leaves a partial record in the WAL. RocksDB resumes by starting a new WAL and
+   * flushing each column family. After a crash between those steps, recovery mistakes the partial
+   * record for lost data.
    *
-   * @param halfRecords whether half records are the only damage in the WAL. The retry requires
-   *     this, because the mode that ignores them would also ignore a corrupt length
+   * @param halfRecords whether partial records are the only invalid ones in the WAL. The retry
+   *     requires this, because the mode that ignores them would also ignore a corrupt length
    */
   private static Opened openFamilies(
       Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted, boolean halfRecords) {
@@ -139,8 +139,8 @@ final class RocksOpener {
   }
 
   /**
-   * A store rebuilds itself after corruption, so a read error that may be transient must not be
-   * reported as corruption.
+   * Translates a failure to open. A store rebuilds itself after corruption, so a read error that
+   * may be transient must not be reported as corruption.
    */
   static EngineException openFailure(Path path, RocksDBException e) {
     String what = path + ": failed to open the engine";
@@ -153,7 +153,10 @@ final class RocksOpener {
         : RocksErrors.translate(what, e);
   }
 
-  /** Must be durable before RocksDB creates its first file, which marks the directory as in use. */
+  /**
+   * Writes the format file. It must be durable before RocksDB creates its first file, which marks
+   * the directory as in use.
+   */
   private static void writeFormat(Path path) throws IOException {
     try (FileChannel file =
         FileChannel.open(
@@ -209,7 +212,10 @@ final class RocksOpener {
     }
   }
 
-  /** RocksDB creates the column families one by one, and writes its first OPTIONS file last. */
+  /**
+   * Whether a crash interrupted the database's creation. RocksDB creates the column families one by
+   * one, and writes its first OPTIONS file last.
+   */
   private static boolean isHalfCreated(Path path) throws IOException {
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(path, "{OPTIONS-*[0-9],*.sst,*.blob}")) {

@@ -45,8 +45,8 @@ import org.rocksdb.WALRecoveryMode;
  */
 final class RocksOptions implements AutoCloseable {
   /**
-   * Otherwise RocksDB flags an index with evenly spread keys, which older readers such as TiKV
-   * reject.
+   * Disables RocksDB's flag for index blocks with uniformly distributed keys, because older readers
+   * such as TiKV reject blocks that have it.
    */
   private static final double NO_UNIFORM_MARK = -1;
 
@@ -195,7 +195,7 @@ final class RocksOptions implements AutoCloseable {
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)
         .setDelayedWriteRate(NO_SLOWDOWN_BYTES_PER_SECOND)
-        // Otherwise closing an iterator, on an event loop too, may delete obsolete files.
+        // Otherwise closing an iterator may delete obsolete files, even on an event loop.
         .setAvoidUnnecessaryBlockingIO(true)
         .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)
         .setMaxLogFileSize(INFO_LOG_BYTES)
@@ -240,7 +240,7 @@ final class RocksOptions implements AutoCloseable {
   /** Options for which RocksJava has no setter. */
   private static Properties withoutSetters() {
     Properties options = new Properties();
-    // Blocks of files that were compacted away leave the cache at once, not when it is full.
+    // Evicts the blocks of obsolete files immediately, instead of when the cache is full.
     options.setProperty("uncache_aggressiveness", "300");
     return options;
   }

@@ -30,7 +30,10 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** The maximum number of idle cursors in each pool. */
   private static final int IDLE_MAX = Threshold.of(64);
 
-  /** Readers share a snapshot, so every core may be using one of its cursors. */
+  /**
+   * The expected number of concurrent readers. A snapshot is shared, so every CPU may be using one
+   * of its cursors.
+   */
   private static final int CONCURRENT_READERS =
       Math.max(4, Runtime.getRuntime().availableProcessors());
 
@@ -56,8 +59,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   /**
-   * Created on first use: under write load, a snapshot serves only one or two requests, and most
-   * use cursors.
+   * Creates the options lazily. Under write load, a snapshot serves only one or two requests, and
+   * most requests use cursors instead.
    */
   private PointReads pointReads() {
     PointReads options = pointReads;
@@ -110,7 +113,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     try {
       GuardedIterator iterator = range(cf, lower, upper, options);
       if (CacheOnlyReads.isActive()) {
-        return BlockReader.iteratorOnly(iterator); // The block reader opens files.
+        return BlockReader.iteratorOnly(iterator); // The block reader would open files.
       }
       BlockReader.GuardedSnapshot at = new BlockReader.GuardedSnapshot(snapshot, gate());
       return engine().blocks().cursor(iterator, at, cf, lower, upper, options);

@@ -16,7 +16,10 @@ import org.slf4j.LoggerFactory;
  * that the block reader still has open. Thread-safe.
  */
 final class WalArchive {
-  /** Turns archiving on. RocksDB deletes older files itself, should nothing call {@link #empty}. */
+  /**
+   * A nonzero TTL turns archiving on. RocksDB deletes expired files itself if {@link #empty} is not
+   * called.
+   */
   static final long TTL_SECONDS = 60;
 
   private static final Logger LOG = LoggerFactory.getLogger(WalArchive.class);
@@ -50,7 +53,7 @@ final class WalArchive {
     }
   }
 
-  /** Called once the database has closed. */
+  /** Empties and removes the archive directory. Called after the database has closed. */
   void remove() {
     empty();
     try {

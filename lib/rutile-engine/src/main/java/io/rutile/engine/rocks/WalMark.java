@@ -34,7 +34,9 @@ final class WalMark implements AutoCloseable {
   }
 
   /**
-   * @throws EngineException of kind CORRUPTION if the recovered database lacks what was synced
+   * Checks the sequence number that recovery has reached.
+   *
+   * @throws EngineException of kind CORRUPTION if it is below the synced one
    */
   synchronized void check(long recovered) throws IOException {
     long synced = mark.read().map(numbers -> numbers[0]).orElse(0L);
@@ -48,7 +50,7 @@ final class WalMark implements AutoCloseable {
     }
   }
 
-  /** All writes up to that sequence number are durable. */
+  /** Records that all writes up to this sequence number are durable. */
   synchronized void advance(long synced) {
     if (synced > sequence) {
       sequence = synced;

@@ -41,7 +41,8 @@ final class WalSync extends AbstractEventListener {
   }
 
   /**
-   * Syncs the files that a killed process left, for a recovery that keeps them instead of flushing.
+   * Syncs the WAL files that a killed process left behind. Needed when recovery keeps them instead
+   * of flushing their contents.
    */
   static void syncAll(Path directory) throws IOException {
     for (Path file : EngineDirectory.walFiles(directory)) {

@@ -172,7 +172,10 @@ final class WriteGuard implements AutoCloseable {
     return resumable && now - resumableSinceNanos >= RESUME_TIMEOUT.toNanos();
   }
 
-  /** The recovery waits for background work and for space, and then flushes every memtable. */
+  /**
+   * Whether RocksDB had what it needs to resume. Its error recovery waits for background work to
+   * end and for free space, and then flushes every memtable.
+   */
   private boolean couldResume() throws RocksDBException {
     long unflushed = database.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
     return database.getLongProperty("rocksdb.num-running-compactions") == 0

@@ -6,9 +6,9 @@ import org.rocksdb.RateLimiter;
 import org.rocksdb.RocksDB;
 
 /**
- * Sets RocksDB's rate limiter to the configured rate, or to a lower pace for compactions. The
- * limiter covers flushes too, for which writes may be waiting, so a flush lifts the pace.
- * Thread-safe.
+ * Sets RocksDB's rate limiter to the configured rate, or to a lower rate that paces compactions.
+ * The limiter also applies to flushes, which writes may be waiting for, so pacing is turned off
+ * when a flush begins. Thread-safe.
  */
 final class WriteRate extends AbstractEventListener {
   private static final long REFILL_MICROS = 10_000;
@@ -19,7 +19,10 @@ final class WriteRate extends AbstractEventListener {
 
   private final RateLimiter limiter;
 
-  /** In bytes per second; 0 for none. Guarded by {@code this}. */
+  /**
+   * The configured rate and the compaction pace, in bytes per second; 0 for no limit. Guarded by
+   * {@code this}.
+   */
   private long configured;
 
   private long pace;

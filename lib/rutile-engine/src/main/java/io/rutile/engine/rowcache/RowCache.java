@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * small table of hashes, so that keys that are read once take little space.
  *
  * <p>A hit is always current: a write invalidates the row before the engine has the new value, and
- * its {@linkplain WriteMarks mark} rejects values that were read before the write ended. A put then
- * caches a raw row again, unless another write on the same mark overlapped it.
+ * its {@linkplain WriteMarks mark} rejects values that were read before the write ended. A put to a
+ * cached RawKV row then writes the new value through, unless another write on the same mark
+ * overlapped it.
  *
  * <p>Rows are indexed by hash, so a change to a key range cannot invalidate them directly. Lookups
  * bypass the range until {@link #purge} has scanned all rows. Thread-safe.
@@ -47,6 +48,8 @@ public final class RowCache implements CachedRows, WriteTracker {
   private static final int PURGE_BYTES = Threshold.of(16 << 20);
 
   /**
+   * The ranges whose cached rows are outdated.
+   *
    * @param purging the ranges that the current pass over the shards drops
    * @param waiting the ranges that have changed since that pass began
    */
@@ -84,7 +87,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     return Arrays.stream(shards).mapToLong(RowShard::bytes).sum();
   }
 
-  /** The time to {@link #offer} rows with, for a snapshot that is taken after this returns. */
+  /**
+   * Returns the logical time to pass to {@link #offer}. Call it before taking the snapshot that the
+   * rows are read from.
+   */
   public long now() {
     return marks.now();
   }
@@ -146,7 +152,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     };
   }
 
-  /** A row that the batch changes twice has two writes on its mark, and so is not cached. */
+  /**
+   * Caches the new values of rows that were cached before. A row that the batch changes twice has
+   * two writes in flight on its mark, and so is not cached.
+   */
   private void writeThrough(TouchedRows touched, long began) {
     for (int i = 0; i < touched.count; i++) {
       TouchedRows.Put put = touched.puts[i];

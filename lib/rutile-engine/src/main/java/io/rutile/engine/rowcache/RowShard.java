@@ -35,7 +35,7 @@ final class RowShard {
   /** Page and offset by the low half of the hash. On a collision, only one row is kept. */
   private Int2IntHashMap locations = new Int2IntHashMap(ABSENT);
 
-  /** The value of {@link WriteMarks#markOfAll} for which the cached rows are valid. */
+  /** The value of {@link WriteMarks#markOfAll} at which the cached rows are valid. */
   private long markOfAll;
 
   private int pagesMax;
@@ -49,12 +49,14 @@ final class RowShard {
     this.pagesMax = Math.clamp(capacityBytes / RowPage.BYTES, 1, Integer.MAX_VALUE / RowPage.BYTES);
   }
 
-  /** The size of the pages; approximate while others write. */
+  /** Returns the total size of the pages; approximate during concurrent writes. */
   long bytes() {
     return (long) pages.size() * RowPage.BYTES;
   }
 
-  /** Approximate while others write. */
+  /**
+   * Whether fewer than a quarter of the pages are allocated; approximate during concurrent writes.
+   */
   boolean isMostlyEmpty() {
     return pages.size() < pagesMax / 4;
   }
@@ -125,7 +127,8 @@ final class RowShard {
   }
 
   /**
-   * Drops the rows of these ranges. It locks for one page at a time, and no row changes its page.
+   * Drops the rows in these ranges. The lock is held for one page at a time, which is safe because
+   * rows never move between pages.
    */
   void purge(StaleRanges stale) {
     for (int number = 0; ; number++) {
@@ -159,7 +162,9 @@ final class RowShard {
     liveBytes = 0;
   }
 
-  /** Sweeps one page at most, so that the lock is never held for long. */
+  /**
+   * Tries to make room for a row. Sweeps at most one page, so that the lock is never held for long.
+   */
   private boolean findRoom(int size, boolean mayAllocate) {
     if (hasRoom(size)) {
       return true;

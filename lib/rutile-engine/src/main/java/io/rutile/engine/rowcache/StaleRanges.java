@@ -10,7 +10,7 @@ import java.util.Arrays;
 final class StaleRanges {
   static final StaleRanges NONE = new StaleRanges(SortedTree.empty());
 
-  /** The ends of disjoint ranges of on-disk keys, by their starts. */
+  /** Disjoint ranges of on-disk keys, as a map from start to end. */
   private final SortedTree<byte[]> ends;
 
   private StaleRanges(SortedTree<byte[]> ends) {
@@ -21,9 +21,7 @@ final class StaleRanges {
     return ends.size();
   }
 
-  /**
-   * @param range a range of on-disk keys
-   */
+  /** Returns a copy that also covers a range of on-disk keys. */
   StaleRanges with(KeyRange range) {
     byte[] start = range.start();
     byte[] end = Bytes.smallerEnd(range.end(), KeyCodec.dataEndKey(Bytes.EMPTY));

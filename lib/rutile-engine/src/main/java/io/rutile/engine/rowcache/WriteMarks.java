@@ -56,7 +56,8 @@ final class WriteMarks {
   }
 
   /**
-   * Begins a write to key ranges. Its mark keeps new rows out, but leaves the cached ones valid.
+   * Begins a write to key ranges. It blocks the admission of new rows, but does not invalidate
+   * cached ones.
    */
   void beginRanges() {
     ranges.getAndIncrement();
@@ -99,7 +100,7 @@ final class WriteMarks {
   /**
    * Whether no write has ended since {@code time}, and none is in flight except the caller's.
    *
-   * @param ownWrites how many the caller has begun on this mark
+   * @param ownWrites the number of writes that the caller has begun on this mark
    */
   static boolean isCurrent(long mark, long time, int ownWrites) {
     return (mark & COUNT_MASK) == ownWrites && mark >>> COUNT_BITS <= time;

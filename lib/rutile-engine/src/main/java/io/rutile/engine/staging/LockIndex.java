@@ -65,8 +65,7 @@ final class LockIndex {
             engine.write(batch, false);
           } catch (RuntimeException e) {
             update(now ->
-                now.during(
-                    batch)); // List the keys again: another lane may have folded them into an
+                now.during(batch)); // Add the keys again: another lane may have merged them into an
             // unknown range meanwhile.
             throw e;
           }
@@ -75,15 +74,15 @@ final class LockIndex {
   }
 
   /**
-   * Writes a batch that adds no locks. It may wait for a flush, so other writers continue
-   * meanwhile.
+   * Writes a batch with range deletions that adds no locks. The write may wait for a flush, so it
+   * runs without blocking other writers.
    */
   void deleteRanges(EncodedBatch batch, boolean sync) {
     engine.write(batch, sync);
     withLock(writes.writeLock(), () -> update(now -> now.after(batch, this::isAbsent)));
   }
 
-  /** Runs a change after which the range may hold any locks. */
+  /** Runs an ingest or a file deletion, and marks the range's locks as unknown. */
   void changeFiles(KeyRange range, Runnable change) {
     forget(range, 1);
     try {
@@ -137,7 +136,7 @@ final class LockIndex {
     }
   }
 
-  /** Returns the weight of the keys that it has read. */
+  /** Scans one unknown range. Returns the total weight of the keys read. */
   private int scan(StoredLocks.Unknown range, int limit) {
     long before = engine.changes();
     List<byte[]> found = new ArrayList<>();
@@ -160,8 +159,8 @@ final class LockIndex {
   }
 
   /**
-   * Adds a scan's result to the index. Gives up if a hung writer holds the lock, so that the caller
-   * does not hang too.
+   * Adds a scan's result to the index. Gives up after a timeout, so that the caller does not hang
+   * if a stuck writer holds the lock.
    */
   private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
     try {

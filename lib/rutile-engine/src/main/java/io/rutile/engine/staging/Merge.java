@@ -8,8 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The merge logic of a cursor over staged changes and the engine's entries beneath them. While a
- * staged value is current, the engine's cursor is past its key. Owned by one thread.
+ * Merges staged changes with the underlying engine's entries, for a cursor. While a staged value is
+ * current, the engine's cursor is past its key. Owned by one thread.
  */
 final class Merge {
   /** The engine's cursor, which has the same bounds. */
@@ -48,12 +48,18 @@ final class Merge {
     this.upper = upper;
   }
 
-  /** Follows the engine's cursor, which has just sought the first entry at or after the key. */
+  /**
+   * Starts a forward scan. Call after seeking the engine's cursor to the first entry at or after
+   * the key.
+   */
   boolean ascendFrom(byte[] key, boolean found) {
     return start(true, found, changes.atOrAfter(Bytes.compare(key, lower) < 0 ? lower : key));
   }
 
-  /** Follows the engine's cursor, which has just sought the last entry before {@code end}. */
+  /**
+   * Starts a backward scan. Call after seeking the engine's cursor to the last entry before {@code
+   * end}.
+   */
   boolean descendFrom(byte[] end, boolean found) {
     byte[] bound = Bytes.smallerEnd(end, upper);
     return start(false, found, bound.length == 0 ? changes.last() : changes.before(bound));
@@ -135,7 +141,7 @@ final class Merge {
     return change != null;
   }
 
-  /** The current key if it is staged, or else the next one that is. */
+  /** Returns the current key if it is staged, or else the next staged key. */
   byte[] nextStagedKey() {
     return Objects.requireNonNull(change).key;
   }

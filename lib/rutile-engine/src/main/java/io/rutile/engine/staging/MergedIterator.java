@@ -76,7 +76,10 @@ final class MergedIterator implements EngineIterator {
     return staged != null ? staged.clone() : stored.value();
   }
 
-  /** Throws unless the cursor is open and on an entry. */
+  /**
+   * Returns the current value if it is staged, or else null. Throws unless the cursor is open and
+   * on an entry.
+   */
   private byte @Nullable [] stagedValue() {
     byte[] staged = merge.stagedValue();
     if (staged != null) {

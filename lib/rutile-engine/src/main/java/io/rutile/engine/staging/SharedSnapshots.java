@@ -19,7 +19,7 @@ final class SharedSnapshots {
     this.engine = engine;
   }
 
-  /** A snapshot with every finished write, which the caller releases. */
+  /** Returns a snapshot that includes every finished write. The caller must release it. */
   Shared acquire() {
     while (true) {
       Shared held = current.get();
@@ -49,14 +49,17 @@ final class SharedSnapshots {
     }
   }
 
-  /** A snapshot that its last user closes. */
+  /** A reference-counted snapshot, which is closed by its last user. */
   static final class Shared {
     final EngineSnapshot snapshot;
 
-    /** The engine's count from before the snapshot was taken. */
+    /** The engine's change count, read before the snapshot was taken. */
     final long changes;
 
-    /** Starts with one reference for the first reader and one for being shared. */
+    /**
+     * Starts with two references: the first reader's, and the one held while this is the current
+     * snapshot.
+     */
     private final AtomicInteger users = new AtomicInteger(2);
 
     private final AtomicBoolean retired = new AtomicBoolean();

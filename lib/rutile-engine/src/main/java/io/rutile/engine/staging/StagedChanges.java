@@ -70,10 +70,10 @@ final class StagedChanges {
   }
 
   /**
-   * A copy with a batch applied, which must have no range deletions. Deleting a lock that the
-   * engine does not have leaves no trace.
+   * Returns a copy with the batch applied. The batch must have no range deletions. Deleting a lock
+   * that the engine does not have just removes the staged entry.
    *
-   * @param mayBeStored whether the engine may have a lock
+   * @param mayBeStored whether the engine may have a lock for a key
    */
   StagedChanges with(EncodedBatch batch, Predicate<byte[]> mayBeStored) {
     SortedTree<Change>[] next = trees.clone();

@@ -39,23 +39,26 @@ import org.slf4j.LoggerFactory;
  * of the shared lane. Everything else that changes or syncs the engine drains all lanes first.
  *
  * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the staged changes and the stored
- * locks, and starts over if the engine has counted a change meanwhile. A writer removes staged
- * changes only after their drain was counted, so they cover the snapshot whether or not it has a
- * drain that is in flight.
+ * locks, and retries if the engine's change count has increased meanwhile. A writer removes staged
+ * changes only after their drain has increased that count. So the reader sees every write, whether
+ * or not the snapshot includes a drain that is in flight.
  *
  * <p>Thread-safe. Readers take no lock. Nothing else may write to the engine's lock CF.
  */
 public final class StagedEngine extends ForwardingEngine {
   private static final Logger LOG = LoggerFactory.getLogger(StagedEngine.class);
 
-  /** The byte limit of a lane is this times its key limit. */
+  /** A lane's byte limit is its key limit times this. */
   private static final int BYTES_PER_KEY = Threshold.of(1 << 10);
 
-  /** A batch above this share of the limits gains nothing from being staged. */
+  /**
+   * A batch is staged only if it is within a lane's limits divided by this. A larger one would gain
+   * nothing.
+   */
   private static final int BATCH_SHARE = Threshold.of(4);
 
   /**
-   * A lane without lock changes is drained at this fraction of the key limit. The writer waits for
+   * A lane without lock changes is drained at the key limit divided by this. The writer waits for
    * the drain, and a long drain pays off only when locks are added and removed before reaching the
    * engine.
    */
@@ -77,9 +80,10 @@ public final class StagedEngine extends ForwardingEngine {
   private volatile boolean closed;
 
   /**
-   * @param engine is closed with this one; its batches must be {@link EncodedBatch}es
-   * @param maxKeys the number of staged keys at which a lane is drained; 0 stages nothing
-   * @param maxStoredLocks the most keys of the engine's lock CF to keep in memory
+   * @param engine the underlying engine, which this one takes ownership of; its batches must be
+   *     {@link EncodedBatch}es
+   * @param maxKeys the number of staged keys at which a lane is drained; 0 disables staging
+   * @param maxStoredLocks the maximum number of the engine's lock CF keys to keep in memory
    */
   public StagedEngine(KvEngine engine, int maxKeys, int maxStoredLocks) {
     super(engine);
@@ -196,7 +200,10 @@ public final class StagedEngine extends ForwardingEngine {
         && batch.sizeBytes() <= maxBytes / BATCH_SHARE;
   }
 
-  /** Drains a full lane first, so that a write that fails has changed nothing. */
+  /**
+   * Tries to stage a batch. A full lane is drained first, so that a failed write has changed
+   * nothing.
+   */
   private boolean tryStage(int lane, EncodedBatch batch) {
     lanes[lane].lock();
     try {
@@ -220,7 +227,10 @@ public final class StagedEngine extends ForwardingEngine {
     return index.locks().mayContain(lock);
   }
 
-  /** Always succeeds for a lane that has changes. */
+  /**
+   * Replaces a lane's changes, unless the staging area does not admit the lane. Always succeeds for
+   * a lane that already has changes.
+   */
   private boolean publish(int lane, StagedChanges changes) {
     synchronized (publishing) {
       boolean admitted = area.admits(lane);
@@ -303,7 +313,10 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /** Dropping a file of tombstones resurrects what they deleted. */
+  /**
+   * Counts as a file change, because dropping a file of tombstones resurrects the keys that they
+   * deleted.
+   */
   @Override
   public void deleteFilesInRange(Cf cf, byte[] start, byte[] end) {
     changeFiles(cf, new KeyRange(start, end), () -> engine.deleteFilesInRange(cf, start, end));
@@ -337,7 +350,7 @@ public final class StagedEngine extends ForwardingEngine {
     engine.maintain();
   }
 
-  /** The keys of the lock CF that are held in memory because the engine has them. */
+  /** Returns the number of the engine's lock CF keys in the lock index. */
   int storedLocks() {
     return index.locks().keys().size();
   }
@@ -352,7 +365,9 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /** Staged writes that the engine refuses are lost, as in a crash. */
+  /**
+   * Drains and closes the engine. If the drain fails, the staged writes are lost, as in a crash.
+   */
   @Override
   public synchronized void close() {
     try {

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A shared snapshot of the engine, with the changes that were staged. Any thread may read it. */
+/**
+ * A shared snapshot of the engine, combined with the changes that were staged at that time. Any
+ * thread may read it.
+ */
 final class StagedSnapshot implements EngineSnapshot {
   private final StagedEngine owner;
   private final SharedSnapshots.Shared shared;

@@ -57,7 +57,10 @@ final class StagingArea {
     return null;
   }
 
-  /** Covers at least the changes in [lower, upper); null if there are none. */
+  /**
+   * Returns the staged changes of every lane that has any in [lower, upper), or null if no lane
+   * does. The result may also contain keys outside the range.
+   */
   @Nullable StagedKeys in(Cf cf, byte[] lower, byte[] upper) {
     boolean unbounded = lower.length == 0 && upper.length == 0;
     StagedKeys found = null;

@@ -10,8 +10,8 @@ import io.rutile.engine.api.NeighborLookup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine's locks in a range where all their keys are known. It looks each one up, and so never
- * meets the tombstones between them. Owned by one thread.
+ * Iterates over the engine's locks in a range that the lock index covers. It looks up each indexed
+ * key, and so never scans the tombstones between them. Owned by one thread.
  */
 final class StoredLockIterator implements EngineIterator {
   private final SortedTree<Boolean> keys;
@@ -24,7 +24,7 @@ final class StoredLockIterator implements EngineIterator {
   private boolean closed;
 
   /**
-   * @param requireSnapshot throws once the engine's snapshot must not be read any more
+   * @param requireSnapshot a check that throws if the engine's snapshot may no longer be read
    */
   StoredLockIterator(
       SortedTree<Boolean> keys,
@@ -76,8 +76,8 @@ final class StoredLockIterator implements EngineIterator {
   }
 
   /**
-   * Moves to the first listed key that has a lock. A listed key may have none, if its write was in
-   * flight or has failed.
+   * Moves to the first indexed key that has a lock. An indexed key may have none, if its write was
+   * in flight or has failed.
    */
   private boolean settle(SortedTree.@Nullable Node<Boolean> first, boolean forward) {
     requireOpen();

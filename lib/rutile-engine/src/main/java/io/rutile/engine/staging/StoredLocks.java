@@ -22,19 +22,28 @@ import org.jspecify.annotations.Nullable;
  * that the set lacks.
  */
 final class StoredLocks {
-  /** This share of the keys is folded into one range when there are too many. */
+  /**
+   * When the index is full, the key limit divided by this is the number of keys to collapse into
+   * one unknown range.
+   */
   private static final int FOLDED_SHARE = Threshold.of(32);
 
-  /** A key counts once more for each multiple of this length, which bounds the bytes too. */
+  /**
+   * A key's weight is 1, plus 1 for each multiple of this length, so that the key limit also bounds
+   * the bytes.
+   */
   private static final int KEY_BYTES = Threshold.of(256);
 
-  /** A range that may hold any locks. A scan uses its identity to detect that it was replaced. */
+  /**
+   * A range whose locks are not indexed. A scan compares object identity to detect that the range
+   * was replaced.
+   */
   static final class Unknown {
     private static final int MAX_BACKOFF = Threshold.of(64);
 
     final byte[] start;
 
-    /** Empty for no bound. */
+    /** The exclusive end; empty if unbounded. */
     final byte[] end;
 
     /** Owned by the thread that scans. */
@@ -47,13 +56,13 @@ final class StoredLocks {
       this.end = end;
     }
 
-    /** Whether to scan it in this round. */
+    /** Counts down the backoff, and returns whether the range should be scanned in this round. */
     boolean isDue() {
       skips = Math.max(-1, skips - 1);
       return skips < 0;
     }
 
-    /** Doubles the backoff after a fruitless scan. */
+    /** Doubles the backoff after a failed scan. */
     void postpone() {
       backoff = Math.min(2 * backoff + 1, MAX_BACKOFF);
       skips = backoff;
@@ -64,7 +73,7 @@ final class StoredLocks {
   private final SortedTree<Boolean> keys;
   private final int weight;
 
-  /** Disjoint, by start key. */
+  /** The unknown ranges, which are disjoint, by start key. */
   private final SortedTree<Unknown> unknown;
 
   private StoredLocks(
@@ -76,9 +85,9 @@ final class StoredLocks {
   }
 
   /**
-   * An index in which the whole key space is unknown.
+   * Returns an index in which the whole key space is unknown.
    *
-   * @param maxKeys 0 disables the index
+   * @param maxKeys the limit on the total weight of the keys; 0 disables the index
    */
   static StoredLocks unknown(int maxKeys) {
     return new StoredLocks(maxKeys, SortedTree.empty(), 0, SortedTree.empty())
@@ -93,7 +102,7 @@ final class StoredLocks {
     return 1 + key.length / KEY_BYTES;
   }
 
-  /** How many more short keys fit. */
+  /** Returns the remaining capacity, in units of key weight. */
   int room() {
     return maxKeys - weight;
   }
@@ -119,7 +128,8 @@ final class StoredLocks {
   }
 
   /**
-   * The state while a batch is being written, or after it fails: its puts, but not its deletions.
+   * Returns a copy with the batch's puts but not its deletions. This is the state while the batch
+   * is being written, or after the write fails.
    */
   StoredLocks during(EncodedBatch batch) {
     return maxKeys == 0 ? this : withKeys(new Replay(this, null).of(batch));
@@ -155,7 +165,7 @@ final class StoredLocks {
 
   /**
    * Replaces the run of keys around {@code key} with an unknown range. The caller passes the last
-   * key written, since that is where a large transaction is writing.
+   * key written, which is likely to belong to the large transaction that filled the index.
    */
   private StoredLocks foldedAround(byte[] key) {
     int count = Math.max(2, maxKeys / FOLDED_SHARE);
@@ -201,7 +211,8 @@ final class StoredLocks {
   }
 
   /**
-   * A copy with the range resolved, unless it has been replaced or its locks do not fit.
+   * Returns a copy in which the unknown range is replaced by its scanned keys. Returns this index
+   * if the range has been replaced or the keys do not fit.
    *
    * @param found the result of a scan that began after the range was created
    */

@@ -22,7 +22,10 @@ public final class ZstdLibrary {
     }
   }
 
-  /** Must precede any other use of zstd, whose classes would otherwise fail to initialise. */
+  /**
+   * Loads the library. Must precede any other use of zstd, whose classes would otherwise fail to
+   * initialize.
+   */
   public static void load() {
     if (Native.isLoaded()) {
       return;

@@ -69,7 +69,9 @@ public final class AccessControl implements ServerInterceptor {
   }
 
   /**
-   * @param chain the names of a {@link CallerChain}
+   * Creates the caller for an HTTP request.
+   *
+   * @param chain the names in its {@link CallerChain}
    */
   public Caller caller(List<String> chain) {
     return new Caller(this, chain, false);
@@ -101,14 +103,17 @@ public final class AccessControl implements ServerInterceptor {
   }
 
   /**
-   * Returns a check of whether the next message of the stream that this thread is starting may
-   * bypass this interceptor.
+   * Returns a predicate for the stream that this thread is starting. It tells whether the stream's
+   * next message may bypass this interceptor.
    */
   public static BooleanSupplier bypassOfStream() {
     return BYPASS.get();
   }
 
-  /** Tells PD that this server enforces the policy, and under which name it calls others. */
+  /**
+   * Returns the service that tells PD that this server enforces the policy, and under which name it
+   * calls other servers.
+   */
   public BindableService describeService(TlsIdentity identity) {
     return new EnforcerGrpc.EnforcerImplBase() {
       @Override

@@ -14,7 +14,10 @@ public final class AccessDeniedException extends RutileException {
     this.reason = reason;
   }
 
-  /** The message starts with the status code, since HTTP and batched requests have none. */
+  /**
+   * Creates a permanent denial. The message starts with the gRPC status code, since HTTP and
+   * batched requests have no field for it.
+   */
   static AccessDeniedException denied(String reason) {
     return new AccessDeniedException(ErrorCategory.CALLER, "PERMISSION_DENIED: ", reason);
   }

@@ -46,6 +46,8 @@ public final class AccessPolicy {
   }
 
   /**
+   * Parses the stored policy.
+   *
    * @param stored the value of {@link #KEY}, or null if there is none
    */
   public static Policy parse(byte @Nullable [] stored) {

@@ -7,8 +7,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sender of one call or stream. Its privileges follow the server's current policy, and asking
- * for them costs two volatile reads while that is unchanged. Thread-safe.
+ * The sender of one call or stream. Its privileges track the server's current policy; while the
+ * policy is unchanged, a lookup costs two volatile reads. Thread-safe.
  */
 public final class Caller {
   static final Context.Key<Caller> OF_STREAM = Context.key("caller");
@@ -61,8 +61,10 @@ public final class Caller {
   }
 
   /**
+   * Checks that the caller has a right.
+   *
    * @param call the RPC or route, for the error message
-   * @throws AccessDeniedException unless the caller has the right
+   * @throws AccessDeniedException if the caller lacks the right
    */
   public void require(Right right, String call) {
     if (!privileges().has(right)) {
@@ -73,14 +75,14 @@ public final class Caller {
   /**
    * Returns the request, narrowed to this caller's keys if necessary.
    *
-   * @throws AccessDeniedException if it reaches beyond the caller's keys
+   * @throws AccessDeniedException if it accesses keys that the caller may not
    */
-  @SuppressWarnings("unchecked") // A filter keeps the type.
+  @SuppressWarnings("unchecked") // A filter preserves the request's type.
   public <Q extends Message> Q confine(Q request) {
     return privileges().has(Right.ADMIN) ? request : (Q) control.filter().confine(this, request);
   }
 
-  /** As {@link #deny(String)}, for an action that needs a right. */
+  /** Like {@link #deny(String)}, for an action that needs a right. */
   public AccessDeniedException deny(String action, Right needed) {
     if (isUntrustedGateway(current().name)) {
       return deny("act as a gateway: it needs the cluster role");
@@ -92,9 +94,9 @@ public final class Caller {
   }
 
   /**
-   * Logs a refusal and returns the exception to throw.
+   * Logs a denial and returns the exception to throw.
    *
-   * @param action completes "may not"
+   * @param action the denied action, as a verb phrase that follows "may not" in the message
    */
   public AccessDeniedException deny(String action) {
     Resolved now = current();

@@ -19,22 +19,25 @@ import org.jspecify.annotations.Nullable;
  * send the header, but {@link AccessPolicy#principal} trusts only servers of the cluster.
  */
 public final class CallerChain {
-  /** The same in gRPC and HTTP: URL-encoded names, separated by commas. */
+  /**
+   * The header's name in both gRPC and HTTP. Its value is a comma-separated list of URL-encoded
+   * names.
+   */
   public static final String HEADER = "rutile-caller";
 
   public static final Metadata.Key<String> KEY =
       Metadata.Key.of(HEADER, Metadata.ASCII_STRING_MARSHALLER);
 
   /**
-   * A gateway's header with {@link PeerNames#allNames} of its caller, encoded like the chain. It
-   * can only reduce rights, so it is accepted from any sender.
+   * The header in which a gateway passes {@link PeerNames#allNames} of its caller, encoded like the
+   * chain. It can only reduce rights, so it is accepted from any sender.
    */
   public static final Metadata.Key<String> GATEWAY_CALLER =
       Metadata.Key.of("rutile-gateway-caller", Metadata.ASCII_STRING_MARSHALLER);
 
   private CallerChain() {}
 
-  /** The header's value with one more name. */
+  /** Returns the header's value with a name appended. */
   public static String append(@Nullable String header, String name) {
     return (header == null ? "" : header + ",") + URLEncoder.encode(name, UTF_8);
   }

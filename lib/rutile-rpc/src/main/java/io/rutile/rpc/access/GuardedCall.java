@@ -110,7 +110,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // Confining keeps the type.
+    @SuppressWarnings("unchecked") // Confining preserves the request's type.
     public void onMessage(Q request) {
       if (refused) {
         return;

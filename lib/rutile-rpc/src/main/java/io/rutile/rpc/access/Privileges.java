@@ -3,13 +3,13 @@ package io.rutile.rpc.access;
 import java.util.Map;
 
 /**
- * What a policy allows one name. Keys are as requests carry them: with the keyspace prefix in API
- * V2, and not encoded.
+ * The privileges that a policy grants to one name. Keys are in the form that requests use: not
+ * encoded, and with the keyspace prefix in API V2.
  *
  * @param right the highest right held
- * @param related the readable keys, and all keys of the tenants that write some of them. The
- *     primary and the secondaries of a lock on a readable key are among these.
- * @param keyspaces ids of the keyspaces with a grant, by name
+ * @param related the readable keys, plus all keys of the tenants that may write some of them. These
+ *     include the primary and the secondaries of any lock on a readable key.
+ * @param keyspaces the IDs of the keyspaces with a grant, by name
  */
 public record Privileges(
     Right right, KeySet readable, KeySet writable, KeySet related, Map<String, Integer> keyspaces) {

@@ -3,12 +3,12 @@ package io.rutile.rpc.access;
 import com.google.protobuf.Message;
 
 /**
- * Keeps the requests of a tenant within its keys. It sees every request of the RPCs that need
- * {@link Right#KEYS}, may run on an event loop, and must refuse the types that it does not know.
+ * Restricts a tenant's requests to its keys. It sees every request of the RPCs that need {@link
+ * Right#KEYS}, may run on an event loop, and must reject request types that it does not know.
  */
 @FunctionalInterface
 public interface RequestFilter {
-  /** For a server without tenants' data. */
+  /** Rejects every request, for a server that holds no tenant data. */
   RequestFilter REFUSE_ALL =
       (tenant, request) -> {
         throw refusal(tenant, request);
@@ -21,7 +21,7 @@ public interface RequestFilter {
    */
   Message confine(Caller tenant, Message request);
 
-  /** For a type of request that no tenant may send. */
+  /** Returns the exception for a request type that no tenant may send. */
   static AccessDeniedException refusal(Caller tenant, Message request) {
     return tenant.deny("send " + request.getDescriptorForType().getFullName(), Right.ADMIN);
   }

@@ -4,7 +4,7 @@ package io.rutile.rpc.access;
 public enum Right {
   /** Health checks: no rule is needed. */
   ANYONE,
-  /** Any name that has a rule: timestamps, routing and metrics. */
+  /** Any name that has an access rule. Covers timestamps, routing and metrics. */
   CLIENT,
   /** As {@link #CLIENT}, but a tenant's requests must pass the server's {@link RequestFilter}. */
   KEYS,

@@ -18,7 +18,9 @@ public final class RpcRights {
   private RpcRights() {}
 
   /**
-   * @param method {@code package.Service/Method}
+   * Returns the right that an RPC requires.
+   *
+   * @param method the full method name, {@code package.Service/Method}
    */
   public static Right of(String method) {
     return DECLARED.getOrDefault(method, Right.CLUSTER);

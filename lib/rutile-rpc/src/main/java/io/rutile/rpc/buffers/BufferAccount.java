@@ -22,10 +22,13 @@ public final class BufferAccount extends CountingAllocator {
 
   final BufferAccount connection;
 
-  /** Shared by a connection's accounts: its open calls. */
+  /**
+   * The accounts of the connection's open calls. The set is shared by all accounts of the
+   * connection.
+   */
   final Set<BufferAccount> calls;
 
-  /** Larger for newer calls; 0 for the connection itself. */
+  /** The call's HTTP/2 stream ID, which is larger for newer calls; 0 for the connection itself. */
   final int order;
 
   private final NetworkBuffers all;
@@ -42,7 +45,10 @@ public final class BufferAccount extends CountingAllocator {
   private volatile boolean peer;
   private volatile boolean evicted;
 
-  /** Racy, which only shifts the next check. A new connection checks at once. */
+  /**
+   * Not synchronized: a lost update only shifts the next check. The initial value makes a new
+   * connection check immediately.
+   */
   private int uncheckedBytes = CHECK_BYTES;
 
   BufferAccount(NetworkBuffers all, @Nullable BufferAccount parent, int order, Runnable onEvicted) {
@@ -54,7 +60,10 @@ public final class BufferAccount extends CountingAllocator {
   }
 
   /**
-   * @param onEvicted ends the call soon; may run more than once, on any thread, and must not block
+   * Opens the account of a new call on this connection.
+   *
+   * @param onEvicted schedules the call's termination; may run more than once, on any thread, and
+   *     must not block
    */
   public BufferAccount openCall(int streamId, Runnable onEvicted) {
     BufferAccount call = new BufferAccount(all, this, streamId, onEvicted);
@@ -68,7 +77,7 @@ public final class BufferAccount extends CountingAllocator {
     connection.peer = true;
   }
 
-  /** The call has ended. Its last buffers still count toward the total until they are freed. */
+  /** Closes a call's account. Its remaining buffers count toward the total until they are freed. */
   public synchronized void closeCall() {
     calls.remove(this);
     addExternal(-externalBytes);
@@ -88,8 +97,9 @@ public final class BufferAccount extends CountingAllocator {
   }
 
   /**
-   * Whether this call should end now if its client is not reading. Evicting it at the limit would
-   * free its buffers too late for a large response that needs them at once.
+   * Whether this call holds buffers while they are scarce, and so should end now if its client is
+   * not reading. Waiting to evict it at the limit would free them too late for a large response
+   * that needs them immediately.
    */
   public boolean holdsScarceBuffers() {
     return !peer && bytes > 0 && all.isHalfFull();
@@ -100,17 +110,23 @@ public final class BufferAccount extends CountingAllocator {
     movedNanos = all.nowNanos();
   }
 
-  /** A call whose responses go unread is stalled, even while its requests make progress. */
+  /**
+   * Sets how long the call's responses have been unread. Such a call counts as stalled, even while
+   * its requests make progress.
+   */
   public void setUnreadNanos(long nanos) {
     unreadNanos = nanos;
   }
 
-  /** How long it has held buffers without progress. */
+  /** Returns how long the account has held buffers without progress. */
   long stalledNanos() {
     return bytes == 0 ? 0 : Math.max(unreadNanos, all.nowNanos() - movedNanos);
   }
 
-  /** Makes room for what the call holds now. False if the call itself is evicted. */
+  /**
+   * Evicts other holders if necessary to make room for this call's buffers. Returns false if this
+   * call itself is evicted.
+   */
   public boolean admit() {
     if (isLarge() && !all.makeRoom() && !peer) {
       evict();
@@ -133,7 +149,8 @@ public final class BufferAccount extends CountingAllocator {
   }
 
   /**
-   * Counts what the call holds outside this allocator, at most until it ends. Negative releases.
+   * Adds bytes that the call holds outside this allocator; a negative amount releases them.
+   * Whatever remains is released when the call ends.
    */
   public synchronized void addExternal(long amount) {
     if (!closed && amount != 0) {

@@ -39,11 +39,13 @@ public final class NetworkBuffers {
   /** After this long without progress, a call with large buffers is stalled. */
   private static final long STALL_NANOS = Duration.ofMillis(250).toNanos();
 
-  /** The limit for small calls and for connections, which must survive a GC pause. */
+  /** The stall threshold for small calls and for connections, which must survive a GC pause. */
   private static final long LONG_STALL_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
-   * @param stalledNanos 0 unless it is stalled
+   * A candidate for eviction.
+   *
+   * @param stalledNanos how long it has been stalled; 0 if it is not
    */
   private record Holder(
       BufferAccount account, long stalledNanos, long connectionBytes, boolean large) {}
@@ -105,7 +107,10 @@ public final class NetworkBuffers {
     return clock.monotonicNanos();
   }
 
-  /** Evicts holders if the total is over the limit. False if it is over the hard limit too. */
+  /**
+   * Evicts holders if the total is over the limit. Returns false if the total is still over the
+   * hard limit.
+   */
   boolean makeRoom() {
     if (total.sum() <= limitBytes) {
       return true;
@@ -126,7 +131,7 @@ public final class NetworkBuffers {
       return;
     }
     holders.sort(EVICTION_ORDER);
-    // A little more than is needed, so that the next allocation does not start another pass.
+    // Free a little more than needed, so that the next allocation does not start another pass.
     long target = limitBytes - limitBytes / 32;
     for (int i = 0; i < holders.size() && remaining > target; i++) {
       BufferAccount victim = holders.get(i).account();
@@ -144,7 +149,10 @@ public final class NetworkBuffers {
     }
   }
 
-  /** Adds a connection's candidates, and returns the bytes that are being freed already. */
+  /**
+   * Adds a connection's eviction candidates to the list. Returns the bytes held by its already
+   * evicted accounts, which are about to be freed.
+   */
   private static long collect(BufferAccount connection, List<Holder> holders) {
     List<BufferAccount> accounts = new ArrayList<>(connection.calls);
     accounts.add(connection);

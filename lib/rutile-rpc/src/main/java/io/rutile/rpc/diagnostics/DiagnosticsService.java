@@ -37,9 +37,9 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   private final Semaphore searches = new Semaphore(SEARCHES_MAX);
 
   /**
-   * @param logFile the current log file
-   * @param dataDir a directory on the disk to report
-   * @param blocking runs the file reads
+   * @param logFile supplies the current log file
+   * @param dataDir a directory on the disk whose usage is reported
+   * @param blocking the executor for file reads
    */
   public DiagnosticsService(Supplier<Optional<Path>> logFile, Path dataDir, Executor blocking) {
     this.logFile = logFile;

@@ -52,7 +52,10 @@ public final class BodyQuota implements Router.Around {
     };
   }
 
-  /** Tiny objects and elements take far more than their text suggests. */
+  /**
+   * Estimates the heap size of the parsed JSON. Tiny objects and array elements take far more than
+   * the length of their text suggests.
+   */
   private static long parsedBytes(byte[] json) {
     long structure = 0;
     for (byte b : json) {

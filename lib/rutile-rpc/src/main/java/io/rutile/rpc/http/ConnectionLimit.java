@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the connections of one port within their share of the process's file descriptors.
  *
- * <p>At the limit, a new connection replaces one that has long been idle. Refusing it instead would
- * let one application that leaks connections lock out all others, and the other stores' Raft
- * streams with them. The victim is the idlest of a sample, so a connection costs the same at any
- * limit.
+ * <p>At the limit, a new connection replaces one that has long been idle. Rejecting the new one
+ * instead would let an application that leaks connections lock out all other clients, including the
+ * other stores' Raft streams. The victim is chosen from a fixed-size sample, so the cost per
+ * connection does not depend on the limit.
  *
  * <p>Thread-safe.
  */
@@ -57,15 +57,16 @@ public final class ConnectionLimit {
         : Integer.MAX_VALUE;
   }
 
-  /** One connection for every {@code bytes} of the heap. */
+  /** Returns a limit of one connection per {@code bytes} of heap. */
   public static int shareOfHeap(int bytes) {
     return Math.clamp(Runtime.getRuntime().maxMemory() / bytes, MIN_CONNECTIONS, Integer.MAX_VALUE);
   }
 
   /**
-   * Counts a new connection. Call it on the connection's event loop.
+   * Registers a new connection, and closes another if the limit is reached. Call it on the
+   * connection's event loop.
    *
-   * @param hasCalls called by any thread
+   * @param hasCalls whether the connection has open calls; may be called from any thread
    */
   public void admit(Channel channel, BooleanSupplier hasCalls) {
     Connection connection = new Connection(channel, hasCalls);
@@ -101,8 +102,9 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Picks the idlest connection from the larger group in a sample: those with open calls, or those
-   * without. Leaked connections dominate the sample, and they all fall into the same group.
+   * Samples the connections, and splits them into those with and without open calls. Returns the
+   * longest idle one of the larger group. Leaked connections dominate the sample, and they all fall
+   * into the same group.
    */
   private Connection chooseVictim() {
     List<Connection> withCalls = new ArrayList<>();

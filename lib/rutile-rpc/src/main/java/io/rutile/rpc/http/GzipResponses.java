@@ -9,8 +9,9 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * Compresses large responses on the handler's thread, for clients that accept gzip. Netty's
- * compressor would block the event loop, which also serves gRPC: for every large response, and for
- * a good part of a second on the first connection, while it loads zstd. Stateless.
+ * compressor would block the event loop, which also serves gRPC. It would do so for every large
+ * response, and for a large fraction of a second on the first connection, while it loads zstd.
+ * Stateless.
  */
 final class GzipResponses {
   private static final int FROM_BYTES = 1024;

@@ -37,7 +37,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
 
   private static final int PIPELINED_MAX = 128;
 
-  /** The charge for the parsed head of a pipelined request. */
+  /** The bytes charged to the quota for the parsed headers of a pipelined request. */
   private static final long PIPELINED_BYTES = 32 << 10;
 
   private final HttpBuffers buffers;
@@ -50,7 +50,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   private boolean busy;
   private boolean answeringHead;
 
-  /** Null between requests, and while the body of a refused one is discarded. */
+  /**
+   * The request that is being received. Null between requests, and while the body of a rejected one
+   * is discarded.
+   */
   private @Nullable Exchange arriving;
 
   HttpConnectionHandler(
@@ -182,7 +185,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     });
   }
 
-  /** The next request waits until this response has been written to the socket. */
+  /** Sends the response. The next request waits until it has been written to the socket. */
   private void finish(
       ChannelHandlerContext ctx,
       Exchange exchange,

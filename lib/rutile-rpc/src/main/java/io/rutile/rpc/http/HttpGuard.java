@@ -37,7 +37,7 @@ record HttpGuard(boolean admitted, @Nullable String name, @Nullable AccessContro
     }
   }
 
-  /** Null if the request may be served. */
+  /** Returns the error response for a request that may not be served, or else null. */
   @Nullable HttpResponse refusal(Router router, HttpRequest request) {
     if (!admitted && !router.isOpen(request)) {
       return REFUSED;

@@ -27,10 +27,10 @@ public final class HttpPipeline {
   private final @Nullable AccessControl access;
 
   /**
-   * @param executor runs handlers, which may block
-   * @param maxBodyBytes a larger request body is answered with status 413
-   * @param tls null for plain text
-   * @param access applies only with TLS
+   * @param executor the executor for handlers, which may block
+   * @param maxBodyBytes the maximum size of a request body; a larger one gets status 413
+   * @param tls the server's identity, or null for plaintext
+   * @param access the access control, which applies only with TLS
    */
   public HttpPipeline(
       Router router,
@@ -47,9 +47,9 @@ public final class HttpPipeline {
   }
 
   /**
-   * New handlers for one connection, in the order of the pipeline.
+   * Creates the handlers for one connection, in pipeline order.
    *
-   * @param session null without TLS
+   * @param session the TLS session, or null without TLS
    */
   public List<ChannelHandler> handlers(@Nullable SSLSession session) {
     var requests =

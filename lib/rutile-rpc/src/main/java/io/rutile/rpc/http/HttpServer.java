@@ -46,8 +46,8 @@ public final class HttpServer implements AutoCloseable {
   /**
    * Starts listening.
    *
-   * @param port 0 for a free one
-   * @param tls null for plain text
+   * @param port the port, or 0 to pick a free one
+   * @param tls the server's identity, or null for plaintext
    * @throws ServerStartException if the address cannot be bound
    */
   public static HttpServer start(

@@ -7,7 +7,10 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.HexFormat;
 
-/** Binary keys in URLs, as Go's {@code url.QueryEscape} writes them: a space may be a plus sign. */
+/**
+ * Encodes binary keys in URLs as Go's {@code url.QueryEscape} does, in which a plus sign stands for
+ * a space.
+ */
 public final class PercentEncoding {
   private static final String ILLEGAL_IN_URI = "\"<>[\\]^`{|}";
 
@@ -18,7 +21,7 @@ public final class PercentEncoding {
   }
 
   /**
-   * Characters that are not escaped stand for their UTF-8 bytes.
+   * Decodes a key. Unescaped characters stand for their UTF-8 bytes.
    *
    * @throws HttpException with status 400 for a malformed escape
    */
@@ -32,10 +35,10 @@ public final class PercentEncoding {
   }
 
   /**
-   * Escapes the bytes that a client such as curl left unescaped in a request target, so that it
-   * means the same when it is decoded or forwarded.
+   * Escapes the bytes that a client such as curl left unescaped in a request target, so that the
+   * target keeps its meaning when it is decoded or forwarded.
    *
-   * @param target one character per byte
+   * @param target the request target, with one character per byte
    */
   static String normalize(String target) {
     StringBuilder escaped = new StringBuilder(target.length());

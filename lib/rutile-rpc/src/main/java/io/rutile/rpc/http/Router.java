@@ -59,7 +59,7 @@ public final class Router {
   }
 
   /**
-   * Lets callers with a lesser right GET these paths, which must have routes already. With access
+   * Lets callers with {@code right} GET these paths, which must already have routes. With access
    * control on, every other request needs {@link Right#ADMIN}.
    */
   public Router allow(Right right, String... paths) {
@@ -124,7 +124,8 @@ public final class Router {
 
   /** Runs the request's handler, and turns any exception into an error response. */
   public HttpResponse handle(HttpRequest request) {
-    // Proxying handlers append the target to a server's URL, where it must not extend the host.
+    // Proxying handlers append the target to a server's URL. Without a leading slash, it could
+    // change the host.
     String target = request.header(HttpRequest.TARGET);
     if (target != null && !target.startsWith("/")) {
       return HttpResponse.text(400, "the request target must start with /");

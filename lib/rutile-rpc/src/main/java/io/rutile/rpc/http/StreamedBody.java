@@ -36,7 +36,10 @@ final class StreamedBody extends OutputStream {
   /** A client that accepts no chunk for this long is disconnected. */
   private static final long WRITE_TIMEOUT_SECONDS = 60;
 
-  /** The chunk and the writer's buffers. A compressor takes as much again in native memory. */
+  /**
+   * The bytes charged per stream, for the chunk and the writer's buffers. A compressor takes the
+   * same amount again in native memory.
+   */
   private static final long STREAM_BYTES = 256 << 10;
 
   private final MemoryQuota quota;

@@ -6,10 +6,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent PD leaders that a copy of PD's data descends from. Each leadership has a random ID,
- * and its successor records the TSO bound that it inherited. A store that has seen an unknown
- * leader, or a timestamp beyond its leader's bound, has therefore seen a part of history that PD
- * has lost. No clocks are compared. Immutable.
+ * The recent PD leaders in the lineage of one copy of PD's data. Each leadership has a random ID,
+ * and its successor records the TSO bound that it inherited. If a store has seen an unknown leader,
+ * or a timestamp beyond that leader's bound, PD has lost part of its history. No clocks are
+ * compared. Immutable.
  *
  * @param horizonMillis the newest bound of the leaders that are no longer listed
  * @param current the ID of the current leadership; 0 if there is none
@@ -26,7 +26,7 @@ public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
     past = List.copyOf(past);
   }
 
-  /** A value that is absent or unreadable is the empty history. */
+  /** Parses a stored history. Returns the empty history if the text is null or malformed. */
   public static LeaderHistory parse(@Nullable String text) {
     String[] fields = text == null ? new String[0] : text.split(" ", -1);
     if (fields.length < 2 || fields.length % 2 != 0) {
@@ -50,7 +50,7 @@ public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
         + past.stream().map(p -> " " + p.id + " " + p.boundMillis).collect(Collectors.joining());
   }
 
-  /** The history under a new leader, which found this bound stored. */
+  /** Returns the history after a new leader has taken over and read the stored TSO bound. */
   public LeaderHistory succeededBy(long id, long inheritedBoundMillis) {
     List<Past> longer = new ArrayList<>(past);
     if (current != 0) {

@@ -17,11 +17,12 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * One store's copy of PD's metadata. The store's file, its status port and PD's inbox all use the
- * same encoding: gzip, whose CRC covers all of it. Immutable.
+ * same encoding: gzip, whose CRC covers the whole content. Immutable.
  *
  * @param safePoints the GC safe points that the store has acted on, by keyspace ID or {@link
  *     #CLUSTER_SCOPE}
- * @param pairs PD's own keys, a few seconds older than the rest
+ * @param pairs key-value pairs from PD's own store, which are a few seconds older than the other
+ *     fields
  */
 public record MetadataCopy(
     long clusterId,
@@ -30,7 +31,7 @@ public record MetadataCopy(
     Policy policy,
     Map<Long, Long> safePoints,
     Map<String, ByteString> pairs) {
-  /** Where a store's status port serves it. */
+  /** The path at which a store's status port serves its copy. */
   public static final String PATH = "/pd-metadata";
 
   public static final long CLUSTER_SCOPE = 0xFFFFFFFFL;

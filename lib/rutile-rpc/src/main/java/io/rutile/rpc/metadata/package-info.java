@@ -1,6 +1,6 @@
 /**
- * The copy of PD's metadata that every store keeps, and how both sides tell that PD has lost part
- * of its history.
+ * The copy of PD's metadata that every store keeps, and how stores and PD detect that PD has lost
+ * part of its history.
  */
 @NullMarked
 package io.rutile.rpc.metadata;

@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call's share of the request quota: a single request from its arrival, as a {@link
- * RequestReservation}; a stream's large message while it is handled; and its {@link
- * UnsentResponses}. A service with a long-lived stream accounts for what it keeps after handling a
- * message.
+ * One call's share of the request quota. It covers a single request from its arrival (a {@link
+ * RequestReservation}), a stream's large message while it is being handled, and the call's {@link
+ * UnsentResponses}. A service with a long-lived stream must itself account for what it keeps after
+ * handling a message.
  *
  * <p>Owned by: the call. gRPC may end the call from another thread.
  */
@@ -48,12 +48,12 @@ final class CallMemory extends ServerStreamTracer {
     this.unsent = new UnsentResponses(quota, connectionUnsent);
   }
 
-  /** Only within a call of a {@link OnePortServer}. */
+  /** Returns the current call's instance. Valid only within a call of a {@link OnePortServer}. */
   static CallMemory current() {
     return Objects.requireNonNull(KEY.get());
   }
 
-  /** Why the call's request was refused, or null. */
+  /** Returns the status with which the call's request was rejected, or null if it was not. */
   @Nullable Status refusal() {
     return refusal;
   }
@@ -63,13 +63,19 @@ final class CallMemory extends ServerStreamTracer {
     return unsent.bytes() + request.bytes() > 0 && quota.usedBytes() > quota.limitBytes() / 4;
   }
 
-  /** Reserves more undecoded bytes of the current message, or refuses the call. */
+  /**
+   * Reserves memory for more encoded bytes of the current message. Returns false if the call is
+   * rejected.
+   */
   boolean reserveEncoded(int bytes) {
-    // A single request is reserved as gRPC reports its size.
+    // A single request is already reserved, when gRPC reports its size.
     return type.clientSendsOneMessage() ? refusal == null : reserve(bytes);
   }
 
-  /** Raises the current message's reservation to its decoded size, or refuses the call. */
+  /**
+   * Raises the current message's reservation to its decoded size. Returns false if the call is
+   * rejected.
+   */
   boolean reserveDecoded(long decodedBytes) {
     if (decodedBytes > quota.messageLimitBytes()) {
       return refusePermanently(decodedBytes);
@@ -78,7 +84,10 @@ final class CallMemory extends ServerStreamTracer {
     return reserve(Math.max(0, quota.messageBytes(held, decodedBytes) - held));
   }
 
-  /** The service has handled the current message, or will never see it. */
+  /**
+   * Releases a stream message's reservation, once the service has handled the message or will never
+   * see it.
+   */
   void releaseStreamed() {
     if (streamedBytes > 0) {
       quota.release(streamedBytes);
@@ -100,7 +109,10 @@ final class CallMemory extends ServerStreamTracer {
     return refusal == null;
   }
 
-  /** Not RESOURCE_EXHAUSTED, which clients retry. */
+  /**
+   * Rejects the call with INVALID_ARGUMENT rather than RESOURCE_EXHAUSTED, which clients would
+   * retry.
+   */
   private boolean refusePermanently(long bytes) {
     refusal = Status.INVALID_ARGUMENT.withDescription(quota.tooLarge(bytes));
     return false;

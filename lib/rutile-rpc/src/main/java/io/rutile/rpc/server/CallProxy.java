@@ -107,7 +107,8 @@ public final class CallProxy {
       if (!relay.ended) {
         relay.ended = true;
         outgoing.cancel("the caller cancelled", null);
-        // If the connection is lost, gRPC frees what it has received only by delivering it.
+        // After a lost connection, gRPC frees the messages that it has received only by delivering
+        // them.
         outgoing.request(Integer.MAX_VALUE);
       }
     }
@@ -174,7 +175,7 @@ public final class CallProxy {
       partial.release();
       requests.buffers.release();
       responses.buffers.release();
-      // A refused request ends the call by itself.
+      // If a request was rejected for lack of memory, the interceptor closes the call.
       if (open && !call.isCancelled() && memory.refusal() == null) {
         call.close(status, trailers);
       }
@@ -183,7 +184,7 @@ public final class CallProxy {
 
   /** Flow control for one direction: requests the next message once the receiver is ready. */
   private static final class FlowControl {
-    /** Held until the receiving end is ready. */
+    /** The buffered bytes, which are released once the receiver is ready. */
     final Buffers buffers;
 
     private final BooleanSupplier receiverReady;
@@ -197,7 +198,7 @@ public final class CallProxy {
     }
 
     synchronized void sent() {
-      // Set the flag before checking, so that a concurrent ready() is not missed.
+      // Set the flag before checking, so that a concurrent ready signal is not missed.
       owed = true;
       ready();
     }
@@ -217,7 +218,7 @@ public final class CallProxy {
       this(account, new AtomicLong());
     }
 
-    /** If this fails the call is evicted, which cancels the onward call. */
+    /** Returns false if the incoming call is evicted, which also cancels the outgoing call. */
     boolean reserve(long bytes) {
       held.addAndGet(bytes);
       account.addExternal(bytes);
@@ -229,7 +230,10 @@ public final class CallProxy {
     }
   }
 
-  /** Counts a response as it arrives: gRPC buffers all of it, whatever the window. */
+  /**
+   * Accounts for a response as it arrives, because gRPC buffers a whole message regardless of the
+   * flow-control window.
+   */
   private static final class Receiving extends ClientStreamTracer.Factory {
     private final Buffers partial;
 

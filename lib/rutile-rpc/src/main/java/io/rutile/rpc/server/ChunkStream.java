@@ -23,10 +23,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Passes the chunks of a client stream, in order, to a consumer that may block. Small chunks are
- * read ahead, a large one is not. Each is reserved from the memory quota before it is decoded; a
- * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry. So
- * does a stream that the {@link StreamLimit} does not admit. Called on the transport's thread.
+ * Passes the chunks of a client stream, in order, to a consumer that may block. Only small chunks
+ * are read ahead. Each chunk is reserved from the memory quota before it is decoded. The stream
+ * fails with {@code RESOURCE_EXHAUSTED}, which clients retry, if a chunk does not fit or the {@link
+ * StreamLimit} does not admit the stream. Called on the transport's thread.
  *
  * @param <Q> the chunk type
  * @param <R> the response type
@@ -40,12 +40,17 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   public interface Sink<Q, R> extends AutoCloseable {
     void take(Q chunk);
 
-    /** The size to which this chunk grows native buffers that are kept until the stream ends. */
+    /**
+     * Returns the size that the sink's native buffers will have after this chunk. They are kept
+     * until the stream ends.
+     */
     default long retainedBytes(Q chunk) {
       return 0;
     }
 
-    /** Whether a stream of one small chunk is so cheap that it needs no admission. */
+    /**
+     * Whether a stream with only one small chunk is cheap enough to bypass the {@link StreamLimit}.
+     */
     default boolean allowsProbes() {
       return false;
     }
@@ -145,7 +150,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     return this;
   }
 
-  /** Returns false if the stream is refused. */
+  /** Acquires a stream slot. Returns false if the stream is rejected. */
   private boolean admit() {
     if (admitted.get()) {
       return true;
@@ -163,7 +168,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     return true;
   }
 
-  /** The close handler then closes the sink. */
+  /** Fails the stream if it has been idle for that long. The close handler then closes the sink. */
   private synchronized void evictIfIdle(long idleNanos) {
     if (queued == 0 && !finishing && streams.nowNanos() - lastActiveNanos >= idleNanos) {
       reportFailure(
@@ -174,7 +179,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     }
   }
 
-  /** Keeps the stream from being evicted; false if it has already ended with an error. */
+  /** Resets the idle timer. Returns false if the stream has already failed. */
   private synchronized boolean markActive(boolean last) {
     lastActiveNanos = streams.nowNanos();
     finishing = last;
@@ -205,7 +210,10 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
         });
   }
 
-  /** Raises the {@code held} bytes to the chunk's decoded size, or releases them and refuses it. */
+  /**
+   * Raises the reservation to the chunk's decoded size, and queues the chunk. If it does not fit,
+   * releases the {@code held} bytes and fails the stream.
+   */
   private void enqueue(byte[] encoded, long held) {
     int length = encoded.length;
     long decoded = DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, length);
@@ -241,7 +249,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     sink.take(chunk);
   }
 
-  /** Fails the stream after the chunks before this one. */
+  /** Fails the stream once the chunks already queued have been consumed. */
   private void refuse(Status status) {
     work =
         work.thenComposeAsync(
@@ -277,7 +285,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     call.request(1);
   }
 
-  /** Called when no chunk is being consumed. */
+  /** Closes the sink and fails the stream. Called only while no chunk is being consumed. */
   private synchronized void fail(Throwable failure) {
     try {
       close();
@@ -343,7 +351,10 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
         });
   }
 
-  /** Defaults to UNKNOWN, as in TiKV: clients inspect the message and retry. */
+  /**
+   * Maps a failure to a gRPC status. The default is UNKNOWN, as in TiKV: clients inspect the
+   * message and retry.
+   */
   public static StatusRuntimeException status(Throwable failure) {
     Throwable cause = failure;
     while (cause instanceof CompletionException && cause.getCause() != null) {

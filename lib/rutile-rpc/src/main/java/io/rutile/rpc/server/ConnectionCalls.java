@@ -33,16 +33,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives each call of a gRPC connection its {@link BufferAccount}, and ends the calls that are
- * evicted, too many, or unread while memory is scarce. It does that below gRPC, which would queue a
- * call's status behind its unread data and free nothing.
+ * Gives each call of a gRPC connection its {@link BufferAccount}. It also ends calls that are
+ * evicted, exceed the call limit, or have unread responses while memory is scarce. It does so at
+ * the HTTP/2 layer, because gRPC would queue a call's status behind its unread data and free
+ * nothing.
  *
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
 final class ConnectionCalls extends Http2FrameListenerDecorator {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionCalls.class);
 
-  /** The calls of each connection that are admitted without being counted. */
+  /**
+   * The number of calls per connection that are admitted without counting against the call limit.
+   */
   static final int FREE_CALLS = 4;
 
   /**
@@ -78,8 +81,9 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   /**
    * The limits that the connections of a server share.
    *
-   * @param calls counts open calls, not bytes
-   * @param peerPaths see {@link OnePortServer.Builder#peerStream}
+   * @param calls the limit on open calls; it counts calls, not bytes
+   * @param peerPaths the paths of the methods registered with {@link
+   *     OnePortServer.Builder#peerStream}
    */
   record Limits(
       MemoryQuota requests,
@@ -110,7 +114,10 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       this.memory = new CallMemory(limits.requests(), unsentBytes, buffers, this::endSoon);
     }
 
-    /** The service sees a cancellation. Any thread. */
+    /**
+     * Schedules the end of the call, which the service sees as a cancellation. May be called from
+     * any thread.
+     */
     private void endSoon(Status status) {
       ctx.executor().execute(() -> end(status));
     }
@@ -120,11 +127,12 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
         return;
       }
       try {
-        onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code()); // tells the service
+        onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code()); // notifies the service
       } catch (Http2Exception e) {
         grpc.onError(ctx, false, e);
       }
-      // Trailers cannot overtake queued data. Clients map these resets to the same codes.
+      // Trailers cannot overtake queued data, so a reset may have to carry the status. Clients map
+      // these HTTP/2 errors to the same status codes.
       Http2Error reset =
           status.getCode() == Status.Code.CANCELLED
               ? Http2Error.CANCEL
@@ -151,7 +159,10 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       grpc.flush(ctx);
     }
 
-    /** gRPC moves a paused call's small frames to the heap, but flow control still counts them. */
+    /**
+     * Accounts for received bytes that are no longer in network buffers. gRPC moves a paused call's
+     * small frames to the heap, but flow control still counts them.
+     */
     private void countUnread() {
       int unreadBytes = http2.local().flowController().unconsumedBytes(stream);
       long merged = Math.max(0, unreadBytes - (buffers.bytes() - mergedBytes));
@@ -179,7 +190,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       return false;
     }
 
-    /** The client has read some of the responses. */
+    /** Called when the client has read some of the responses. */
     private void onRead() {
       unreadChecks = 0;
       buffers.setUnreadNanos(0);
@@ -274,7 +285,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       call.end(TOO_MANY_CALLS);
       return;
     }
-    // gRPC serializes a call's responses with the allocator that its channel has now.
+    // gRPC captures the channel's current allocator, and uses it to serialize the call's responses.
     ctx.channel().config().setAllocator(call.buffers);
     OPENING.set(call);
     try {
@@ -301,7 +312,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     if (call == null || call.buffers.isPeer()) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    // gRPC may keep the frame, which would pin a read buffer that other calls share.
+    // Copy the frame: gRPC may retain it, which would pin a read buffer that other calls share.
     int length = data.readableBytes();
     int capacity = length + (call.oversized == null ? 0 : call.oversized.pendingBytes());
     ByteBuf copy = call.buffers.directBuffer(capacity, capacity);
@@ -356,7 +367,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
           .addKeyValue("unsent_bytes", unsentBytes.get())
           .log("cancelling gRPC calls: the client has stopped reading their responses");
     }
-    // After a keepalive timeout, gRPC waits forever for a full socket to take its GOAWAY.
+    // After a keepalive timeout, gRPC waits forever to write its GOAWAY to a full socket.
     if (http2.goAwaySent()
         && http2.numActiveStreams() == 0
         && ++checksWhileClosing > CHECKS_PER_TIMEOUT) {

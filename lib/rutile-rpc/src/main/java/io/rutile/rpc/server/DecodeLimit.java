@@ -10,8 +10,9 @@ import java.util.concurrent.Semaphore;
 
 /**
  * Limits concurrent inflating and decoding of messages whose service reserves their memory only
- * afterwards. Event loops scale with the cores, not with the heap, so together they could exhaust
- * it. A thread waits only for other threads' decoding, never for I/O. Thread-safe.
+ * afterwards. The number of event loops scales with the CPUs, not with the heap, so together they
+ * could exhaust the heap. A thread waits only for other threads' decoding, never for I/O.
+ * Thread-safe.
  */
 public final class DecodeLimit {
   public static final DecodeLimit SHARED = new DecodeLimit(Runtime.getRuntime().maxMemory() / 8);
@@ -25,7 +26,7 @@ public final class DecodeLimit {
   /** A compressed message that inflates beyond this has an unknown size, and takes all permits. */
   private static final int PROBE_BYTES = 512 << 10;
 
-  /** Must not block. */
+  /** Decodes a message. Must not block. */
   @FunctionalInterface
   public interface Decoder<M> {
     M decode(byte[] encoded) throws IOException;

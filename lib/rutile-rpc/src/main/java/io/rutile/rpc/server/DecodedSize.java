@@ -10,8 +10,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the heap that serving a request takes, from its encoding and without decoding it. The
- * encoded size alone is no bound: a key of ten bytes becomes twenty times as much in objects.
+ * Estimates the heap needed to serve a request, from its encoding and without decoding it. The
+ * encoded size alone is not enough: a ten-byte key takes twenty times that in objects.
  */
 public final class DecodedSize {
   /**
@@ -20,10 +20,13 @@ public final class DecodedSize {
    */
   static final int SCANNED_FROM_BYTES = 4 << 10;
 
-  /** The message, the decoded values, and the write or response that is made from them. */
+  /**
+   * The number of copies of the data: the message, the decoded values, and the write or response
+   * built from them.
+   */
   private static final int COPIES = 3;
 
-  /** The objects for a key, value or nested message on its way through the store. */
+  /** The object overhead of one key, value or nested message while the store processes it. */
   private static final int FIELD_BYTES = 160;
 
   /** Deeper messages, which only expressions have, are assumed to consist of small fields. */
@@ -31,7 +34,7 @@ public final class DecodedSize {
 
   private static final int SMALL_FIELD_EXPANSION = 16;
 
-  /** A query plan is a message inside of a bytes field. */
+  /** The bytes field that holds an encoded query plan, which is scanned as a nested message. */
   private static final FieldDescriptor PLAN =
       Request.getDescriptor().findFieldByNumber(Request.DATA_FIELD_NUMBER);
 

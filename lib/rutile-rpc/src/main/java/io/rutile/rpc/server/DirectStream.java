@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Netty's HTTP/2 layers. With cold CPU caches, those layers cost as much as serving a point get.
  *
  * <p>It is only a fast path: gRPC still opens and ends the call, and carries every message that the
- * fast path declines. A message takes it only while gRPC has nothing of this call in flight in that
- * direction, which is decided by counting bytes on both sides of gRPC. Interceptors do not see such
- * messages, so access control is checked here for each.
+ * fast path declines. A message takes the fast path only while gRPC has no data of this call in
+ * flight in the same direction, which is determined by counting the bytes that enter and leave
+ * gRPC. Interceptors do not see these messages, so access control is checked here for each.
  *
  * <p>Owned by: the connection's event loop, except where a method says otherwise.
  */
@@ -29,7 +29,9 @@ public final class DirectStream {
   /** Receives messages instead of the call's listener. */
   @FunctionalInterface
   public interface Receiver {
-    /** Returns false, having done nothing, to leave the message to gRPC. Must not throw. */
+    /**
+     * Handles a message, or returns false without side effects to leave it to gRPC. Must not throw.
+     */
     boolean receive(byte[] message);
   }
 
@@ -50,7 +52,7 @@ public final class DirectStream {
   private final AtomicInteger undelivered = new AtomicInteger();
   private volatile boolean compresses;
 
-  /** Bytes that were received directly and are not yet back in the client's window. */
+  /** Bytes that were received directly and have not yet been acknowledged with a window update. */
   private int owedBytes;
 
   DirectStream(DirectStreams connection, Http2Stream stream) {
@@ -58,7 +60,10 @@ public final class DirectStream {
     this.stream = stream;
   }
 
-  /** Null unless the method is {@linkplain OnePortServer.Builder#direct direct}. */
+  /**
+   * Returns the current call's direct stream, or null unless its method is {@linkplain
+   * OnePortServer.Builder#direct direct}.
+   */
   public static @Nullable DirectStream ofCurrentCall() {
     DirectStream direct = KEY.get();
     if (direct != null) {
@@ -67,19 +72,19 @@ public final class DirectStream {
     return direct;
   }
 
-  /** Any thread. */
+  /** Sets the receiver of direct messages. May be called from any thread. */
   public void receiveWith(Receiver direct) {
     receiver = direct;
   }
 
-  /** The call's listener is done with a message. Any thread. */
+  /** Call when the call's listener has finished with a message. May be called from any thread. */
   public void onDelivered() {
     undelivered.decrementAndGet();
   }
 
   /**
-   * Sends and flushes a message, or returns false if gRPC has to. Any thread, but never at the same
-   * time as a send through gRPC.
+   * Sends and flushes a message, or returns false if it must go through gRPC. May be called from
+   * any thread, but never concurrently with a send through gRPC.
    */
   public boolean trySend(int size, Supplier<byte[]> message) {
     if (!connection.isEventLoop()

@@ -22,20 +22,25 @@ import org.jspecify.annotations.Nullable;
  * Sits between the socket and gRPC's HTTP/2 handler, and carries the DATA frames of a connection's
  * {@link DirectStream}s. All other bytes pass unchanged.
  *
- * <p><b>Flow control.</b> Netty never sees what is received here, so this handler sends the window
- * updates for it. What is sent here is taken from Netty's windows first.
+ * <p><b>Flow control.</b> Netty never sees the frames received here, so this handler sends the
+ * window updates for them. Frames sent here are first deducted from Netty's windows.
  *
- * <p><b>Pings.</b> gRPC judges pings by the data around them: it closes a connection that pings
- * often without being sent data, and takes received data as the answer to its own ping. So after
- * any ping, one frame in each direction goes through gRPC.
+ * <p><b>Pings.</b> gRPC's keepalive logic depends on seeing data. It closes a connection whose
+ * client pings often while no data is sent, and it accepts received data as the reply to its own
+ * ping. So after any ping, one frame in each direction goes through gRPC.
  *
  * <p>Owned by the connection's event loop.
  */
 final class DirectStreams extends ChannelDuplexHandler {
-  /** Received bytes are returned to a window when they reach this share of it. */
+  /**
+   * A window update is sent when the unacknowledged bytes reach the window size divided by this.
+   */
   private static final int REPAID_SHARE = 8;
 
-  /** By default, Netty's buffers shrink to the usual message, and would split every larger one. */
+  /**
+   * The minimum read buffer size. By default, Netty shrinks its buffers to the typical message
+   * size, which would split every larger message across reads.
+   */
   private static final int MIN_READ_BYTES = 8 << 10;
 
   private static final int MAX_READ_BYTES = 64 << 10;
@@ -66,7 +71,7 @@ final class DirectStreams extends ChannelDuplexHandler {
     this.repaidAt = windowBytes / REPAID_SHARE;
   }
 
-  /** For the sockets of a server that has direct methods. */
+  /** Returns the read buffer allocator for a server that has direct methods. */
   static RecvByteBufAllocator readBuffers() {
     return new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES);
   }
@@ -97,7 +102,10 @@ final class DirectStreams extends ChannelDuplexHandler {
     return stream == null ? null : stream.getProperty(directKey);
   }
 
-  /** Some bytes that were passed on will never reach gRPC's deframer. */
+  /**
+   * Records that some of the bytes passed to gRPC's handler were discarded, and will never reach
+   * its deframer.
+   */
   void onDiscarded(Http2Stream stream, int bytes) {
     DirectStream direct = stream.getProperty(directKey);
     if (direct != null) {
@@ -154,7 +162,7 @@ final class DirectStreams extends ChannelDuplexHandler {
     }
   }
 
-  /** Gives gRPC the unread bytes before an index. */
+  /** Passes the unread bytes before index {@code end} to gRPC. */
   private void passOn(ByteBuf bytes, int end) {
     int length = end - bytes.readerIndex();
     if (length > 0) {
@@ -202,7 +210,7 @@ final class DirectStreams extends ChannelDuplexHandler {
     }
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   boolean isEventLoop() {
     return context().executor().inEventLoop();
   }
@@ -213,12 +221,15 @@ final class DirectStreams extends ChannelDuplexHandler {
         && DirectFrames.reserve(context().channel(), connection, stream, messageBytes);
   }
 
-  /** Sends a message for which room is reserved. */
+  /** Sends a message after a successful {@link #reserve}. */
   void send(Http2Stream stream, byte[] message) {
     DirectFrames.sendMessage(context(), stream.id(), message);
   }
 
-  /** Sends a window update once enough bytes are owed, and returns the bytes still owed. */
+  /**
+   * Sends a window update once enough bytes are unacknowledged. Returns the number that remain
+   * unacknowledged.
+   */
   int repay(int streamId, int owed) {
     if (owed < repaidAt) {
       return owed;

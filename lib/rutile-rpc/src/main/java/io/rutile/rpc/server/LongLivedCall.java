@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The response side of a stream that its service, its client or a server shutdown can end, each
- * from a different thread. The first end wins, and later responses and ends are dropped: gRPC would
- * throw for them.
+ * from a different thread. Only the first of these takes effect. Later responses and attempts to
+ * end the call are dropped, since gRPC would throw for them.
  *
  * <p>Writes to the call are guarded by {@code this}; nothing blocks under the lock.
  */
@@ -25,7 +25,7 @@ public final class LongLivedCall<R> {
     this.call = (ServerCallStreamObserver<R>) call;
   }
 
-  /** A call that a shutdown ends with {@code UNAVAILABLE}. */
+  /** Opens a call that ends with {@code UNAVAILABLE} at shutdown. */
   public static <R> LongLivedCall<R> open(StreamObserver<R> observer, OpenStreams streams) {
     return open(observer, streams, SHUTTING_DOWN);
   }

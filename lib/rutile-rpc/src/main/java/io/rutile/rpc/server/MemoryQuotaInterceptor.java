@@ -16,8 +16,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Applies a call's {@link CallMemory} between gRPC and the service. While the request quota is used
- * up, it refuses all new calls but those of peers.
+ * Applies a call's {@link CallMemory} between gRPC and the service. While the request quota is
+ * exhausted, it rejects all new calls except peer streams.
  */
 record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
   @Override
@@ -83,7 +83,10 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
       }
     }
 
-    /** gRPC keeps a single response's last buffer until the call is closed, or else leaks it. */
+    /**
+     * Drops further responses. gRPC holds the last buffer of a single response until the call is
+     * closed, so the call must be closed or the buffer leaks.
+     */
     synchronized void discard() {
       discarded = true;
       if (unflushed) {

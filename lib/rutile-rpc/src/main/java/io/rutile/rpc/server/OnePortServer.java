@@ -172,7 +172,7 @@ public final class OnePortServer implements AutoCloseable {
     private Builder() {}
 
     /**
-     * @param port 0 for a free one
+     * @param port the port, or 0 to pick a free one
      */
     public Builder address(String host, int port) {
       this.host = host;
@@ -209,7 +209,7 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** By default, {@link NetworkBuffers#PROCESS}. */
+    /** Sets the limit on network buffers; by default {@link NetworkBuffers#PROCESS}. */
     public Builder networkBuffers(NetworkBuffers limit) {
       this.buffers = limit;
       return this;
@@ -221,7 +221,10 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** By default, the keepalive time plus its timeout. */
+    /**
+     * Sets how long a client may leave responses unread; by default the keepalive time plus its
+     * timeout.
+     */
     Builder stallTimeout(Duration timeout) {
       this.stallTimeout = timeout;
       return this;
@@ -299,8 +302,8 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     /**
-     * Exempts a method from eviction and admission: one that only the cluster's servers call, on a
-     * few streams each, and that has to work under any client load.
+     * Exempts a method from eviction and admission control. Meant for methods that only the
+     * cluster's own servers call, on a few streams each, and that must work under any client load.
      */
     public Builder peerStream(MethodDescriptor<?, ?> method) {
       peerPaths.add("/" + method.getFullMethodName());

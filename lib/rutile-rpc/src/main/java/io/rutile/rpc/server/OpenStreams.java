@@ -15,9 +15,9 @@ public final class OpenStreams {
   /**
    * Registers a stream.
    *
-   * @param end ends it soon, from any thread. Runs at most once, and immediately if the server is
-   *     already stopping
-   * @return unregisters the stream when it has ended by itself
+   * @param end a callback that schedules the end of the stream. It runs at most once, on any
+   *     thread, and immediately if the server is already stopping
+   * @return a callback that unregisters the stream, for when it ends on its own
    */
   public Runnable add(Runnable end) {
     ends.add(end);

@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class OversizedBatches {
   static final String PATH = "/tikvpb.Tikv/BatchCommands";
 
-  /** Starts a stub. No command has this field number. */
+  /** The tag that starts a {@link Stub}. No command has this field number. */
   public static final int STUB_TAG = 2047 << 3 | WireFormat.WIRETYPE_VARINT;
 
-  /** Enough for about a thousand requests, and well below half of any flow control window. */
+  /**
+   * The maximum size of a substitute message: enough for about a thousand requests, and well below
+   * half of any flow-control window.
+   */
   private static final int SUBSTITUTE_BYTES_MAX = 16 << 10;
 
   /** The overhead of a message with a single request. */
@@ -68,15 +71,18 @@ public final class OversizedBatches {
     this.limitBytes = limitBytes;
   }
 
-  /** How much longer than its input the next output of {@link #filter} can be. */
+  /**
+   * Returns the maximum number of bytes by which the next output of {@link #filter} can exceed its
+   * input.
+   */
   int pendingBytes() {
     return substitute == null ? prefixBytes : PREFIX_BYTES + heldBytes;
   }
 
   /**
-   * Consumes the payload of a DATA frame, and writes what gRPC is to see.
+   * Consumes the payload of a DATA frame, and writes the bytes to pass on to gRPC.
    *
-   * @return how many bytes gRPC will never see, which the caller returns to the window
+   * @return the number of discarded bytes that the caller must return to the flow-control window
    * @throws InvalidProtocolBufferException if an oversized message is malformed or has too many
    *     requests
    */
@@ -134,7 +140,8 @@ public final class OversizedBatches {
   }
 
   /**
-   * Parses the top level of a message in pieces, and keeps its IDs and the kinds of its requests.
+   * Builds a substitute by incrementally parsing the top level of a message. It keeps the request
+   * IDs and the command type of each request.
    */
   private final class Substitute {
     private final ByteArrayOutputStream kept = new ByteArrayOutputStream();

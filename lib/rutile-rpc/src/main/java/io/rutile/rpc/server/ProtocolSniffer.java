@@ -50,7 +50,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    // A racy read of one int, which only ranks the connection.
+    // A racy read of one int is fine: it only affects which connection is evicted.
     port.limit().admit(ctx.channel(), () -> grpc.connection().numActiveStreams() > 0);
     account = port.buffers().open(ctx.channel());
     TlsIdentity tls = port.tls();

@@ -23,7 +23,10 @@ public final class ReadyStream<R> {
     this.call.setOnCancelHandler(signals::release);
   }
 
-  /** Returns false when the client is gone. */
+  /**
+   * Blocks until the transport has room, and sends the response. Returns false if the client has
+   * cancelled.
+   */
   public boolean send(R response) {
     while (!call.isReady() && !call.isCancelled()) {
       signals.acquireUninterruptibly();

@@ -23,16 +23,20 @@ public final class RequestReservation {
     this.quota = quota;
   }
 
-  /** Outside a call of a {@link OnePortServer}, the reservation is empty. */
+  /**
+   * Returns the current call's reservation, or an empty one outside a call of a {@link
+   * OnePortServer}.
+   */
   public static RequestReservation ofCurrentCall() {
     RequestReservation current = KEY.get();
     return current == null ? new RequestReservation(MemoryQuota.unlimited()) : current;
   }
 
   /**
-   * An executor whose tasks hold the reservation of the call that submits them until they end.
+   * Wraps an executor so that each task retains the submitting call's reservation until the task
+   * ends.
    *
-   * @param executor must not run tasks on the submitting thread
+   * @param executor the executor, which must not run tasks on the submitting thread
    */
   public static Executor retaining(Executor executor) {
     return task -> {

@@ -24,7 +24,10 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     implements PrototypeMarshaller<Q> {
   private static final int INFLATE_BYTES = 64 << 10;
 
-  /** The service, with this marshaller for each method that is not just an upload. */
+  /**
+   * Returns the service with this marshaller installed on every method except the client-streaming
+   * ones.
+   */
   static ServerServiceDefinition install(ServerServiceDefinition service) {
     return ServiceMethods.replace(
         service,
@@ -84,15 +87,15 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     }
   }
 
-  /** Null if the message does not fit. */
+  /** Reads an uncompressed message. Returns null if it does not fit in the quota. */
   private static byte @Nullable [] read(InputStream stream, CallMemory memory) throws IOException {
     int length = stream.available();
     return memory.reserveEncoded(length) ? DecodeLimit.readFully(stream, length) : null;
   }
 
   /**
-   * Returns null as soon as the inflated message exceeds the quota. It may be a thousand times
-   * larger than on the wire.
+   * Reads a compressed message, which may inflate to a thousand times its wire size. Returns null
+   * as soon as it exceeds the quota.
    */
   private static byte @Nullable [] inflate(InputStream stream, CallMemory memory)
       throws IOException {

@@ -25,7 +25,7 @@ public final class ResponseLimit implements ServerInterceptor {
   private final MemoryQuota quota;
 
   /**
-   * @param quota the one given to the server, which charges it for every response in flight
+   * @param quota the server's quota, which the server charges for every response in flight
    */
   public ResponseLimit(MemoryQuota quota) {
     this.quota = quota;

@@ -10,9 +10,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The responses of a stream whose producer cannot wait, such as a watch. They are queued, up to a
- * limit in bytes, until the transport has room. On overflow the stream ends with an error after an
- * unbroken prefix of its responses, so the client can resume without a gap.
+ * Queues the responses of a stream whose producer cannot wait, such as a watch. They are queued, up
+ * to a limit in bytes, until the transport has room. On overflow the stream ends with an error, but
+ * no earlier response is skipped, so the client can resume without a gap.
  *
  * <p>All streams of the process share two more limits: one for queued responses, and one for those
  * that the transport has serialized but not sent. A stream that keeps up with small responses needs
@@ -26,12 +26,12 @@ public final class ResponseQueue<R extends MessageLite> {
   /** The objects of a queued response, beyond its serialized size. */
   private static final int OVERHEAD_BYTES = 256;
 
-  /** What a stream may hold when a shared limit is reached. */
+  /** The bytes that a stream may hold even when a shared limit is reached. */
   private static final long RESERVED_BYTES = 16 << 10;
 
   private static final MemoryQuota QUEUED = new MemoryQuota(Share.PD_WATCH_EVENTS.bytes());
 
-  /** These are in network buffers, outside the heap. */
+  /** The quota for serialized responses, which are in network buffers outside the heap. */
   private static final MemoryQuota UNSENT = new MemoryQuota(Share.REQUESTS.bytes());
 
   private final ServerCallStreamObserver<R> out;
@@ -46,7 +46,7 @@ public final class ResponseQueue<R extends MessageLite> {
   /**
    * Must be called before the service method returns.
    *
-   * @param overflow how the stream ends when the client falls too far behind
+   * @param overflow the status that ends the stream if the client falls too far behind
    */
   public ResponseQueue(ServerCallStreamObserver<R> out, Status overflow) {
     this.out = out;

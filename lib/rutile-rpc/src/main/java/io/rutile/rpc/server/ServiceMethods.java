@@ -21,7 +21,7 @@ public final class ServiceMethods {
     return bare.replaceAll(WORD_BOUNDARY, "_").toLowerCase(Locale.ROOT);
   }
 
-  /** The same service with these methods in place of those of their names. */
+  /** Returns a copy of the service in which these methods replace those of the same names. */
   public static ServerServiceDefinition replace(
       ServerServiceDefinition service, ServerMethodDefinition<?, ?>... replacements) {
     Map<String, ServerMethodDefinition<?, ?>> methods = new LinkedHashMap<>();

@@ -20,7 +20,10 @@ import java.util.function.BooleanSupplier;
  * may take the place of one that has long been idle. Thread-safe.
  */
 public final class StreamLimit {
-  /** A lower bound for the window, because a stream's writers do not shrink with it. */
+  /**
+   * The minimum window size assumed for a stream, because its SST writers do not shrink with the
+   * window.
+   */
   private static final long WINDOW_BYTES_MIN = 2 << 20;
 
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
@@ -38,14 +41,14 @@ public final class StreamLimit {
 
   StreamLimit(long directBytes, int windowBytes, Clock clock) {
     this.clock = clock;
-    // A quarter more for the allocator's rounding and for the message that is being received.
+    // Add a quarter for the allocator's rounding and for the message that is being received.
     long streamBytes = Math.max(windowBytes, WINDOW_BYTES_MIN) / 4 * 5;
     this.streamsMax = Math.clamp(directBytes / 8 * 3 / streamBytes, 1, Integer.MAX_VALUE);
     this.free = new Semaphore(streamsMax);
     this.retained = new MemoryQuota(directBytes / 8 * 3);
   }
 
-  /** As many streams as fit in 3/8 of the process's network buffers. */
+  /** Returns a limit that admits as many streams as fit in 3/8 of the process's network buffers. */
   public static StreamLimit forWindow(int windowBytes, Clock clock) {
     return new StreamLimit(PlatformDependent.maxDirectMemory(), windowBytes, clock);
   }

@@ -25,7 +25,10 @@ public final class UnsentResponses {
     this.connectionBytes = connectionBytes;
   }
 
-  /** Outside a {@link OnePortServer}, the call gets a share of {@code quota} to itself. */
+  /**
+   * Returns the current call's instance. Outside a {@link OnePortServer}, returns a new one that
+   * charges {@code quota} as if the call had its own connection.
+   */
   public static UnsentResponses ofCurrentCall(MemoryQuota quota) {
     UnsentResponses current = KEY.get();
     return current == null ? new UnsentResponses(quota, new AtomicLong()) : current;
@@ -51,7 +54,10 @@ public final class UnsentResponses {
     charge(-bytes);
   }
 
-  /** Whether the client has to read some responses before more are produced for it. */
+  /**
+   * Whether the connection has exceeded its share, so that the client must read some responses
+   * before more are produced.
+   */
   public boolean isOverShare() {
     long bytes = connectionBytes.get();
     return bytes > 0 && bytes > quota.limitBytes() - quota.usedBytes();

@@ -54,7 +54,10 @@ public final class BootClock implements Clock {
     static final ThreadMXBean BEAN = ManagementFactory.getThreadMXBean();
   }
 
-  /** Null if the clock is unavailable. Chosen once, since the two clocks are not comparable. */
+  /**
+   * Returns a handle to {@code clock_gettime}, or null if CLOCK_BOOTTIME is unavailable. The choice
+   * is made once, because its values are not comparable with {@link System#nanoTime}.
+   */
   @SuppressWarnings("restricted") // One call into the C library.
   private static @Nullable MethodHandle sinceBoot() {
     if (!System.getProperty("os.name").equals("Linux")) {

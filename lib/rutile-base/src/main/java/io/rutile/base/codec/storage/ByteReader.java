@@ -69,12 +69,12 @@ public final class ByteReader {
     return value;
   }
 
-  /** A signed number written so that unsigned byte order is numeric order. */
+  /** Reads a long in memcomparable format. */
   public long readComparableLong() {
     return readLong() ^ Long.MIN_VALUE;
   }
 
-  /** A double written so that unsigned byte order is numeric order. */
+  /** Reads a double in memcomparable format. */
   public double readComparableDouble() {
     return Numbers.comparableToDouble(readLong());
   }
@@ -86,7 +86,7 @@ public final class ByteReader {
     return value;
   }
 
-  /** An unsigned LEB128 number of at most ten bytes. */
+  /** Reads an unsigned LEB128 varint of at most ten bytes. */
   public long readVarint() {
     long value = 0;
     int at = position;
@@ -108,7 +108,7 @@ public final class ByteReader {
         ErrorCodes.CODEC_IO, "a varint at offset " + position + " is longer than 64 bits");
   }
 
-  /** A zig-zag signed LEB128 number. */
+  /** Reads a zig-zag signed LEB128 varint. */
   public long readSignedVarint() {
     long raw = readVarint();
     return (raw >>> 1) ^ -(raw & 1);
@@ -130,12 +130,12 @@ public final class ByteReader {
     position += length;
   }
 
-  /** Bytes preceded by their length as a signed varint ("compact bytes"). */
+  /** Reads "compact bytes": a length as a signed varint, then that many bytes. */
   public byte[] readCompactBytes() {
     return readBytes(readCompactLength());
   }
 
-  /** The length in front of compact bytes, checked against what is left. */
+  /** Reads the length prefix of compact bytes, and checks it against the remaining input. */
   public int readCompactLength() {
     long length = readSignedVarint();
     if (length < 0 || length > remaining()) {
@@ -144,7 +144,7 @@ public final class ByteReader {
     return (int) length;
   }
 
-  /** One memory-comparable byte string. */
+  /** Reads a byte string in memcomparable format. */
   public byte[] readMemComparable() {
     int end = MemComparable.encodedEnd(bytes, position, limit);
     byte[] out = MemComparable.decode(bytes, position, end);

@@ -50,12 +50,12 @@ public final class ByteWriter {
     return this;
   }
 
-  /** A signed number whose unsigned byte order is its numeric order. */
+  /** Writes a long in memcomparable format. */
   public ByteWriter writeComparableLong(long value) {
     return writeLong(value ^ Long.MIN_VALUE);
   }
 
-  /** A double whose unsigned byte order is its numeric order, -0.0 just below 0.0. */
+  /** Writes a double in memcomparable format, in which -0.0 sorts just below 0.0. */
   public ByteWriter writeComparableDouble(double value) {
     return writeLong(Numbers.doubleToComparable(value));
   }
@@ -67,14 +67,14 @@ public final class ByteWriter {
     return this;
   }
 
-  /** Unsigned LEB128, one to ten bytes. */
+  /** Writes an unsigned LEB128 varint of one to ten bytes. */
   public ByteWriter writeVarint(long value) {
     ensure(Numbers.MAX_VARINT_BYTES);
     size = Numbers.putVarint(bytes, size, value);
     return this;
   }
 
-  /** Zig-zag signed LEB128. */
+  /** Writes a zig-zag signed LEB128 varint. */
   public ByteWriter writeSignedVarint(long value) {
     return writeVarint((value << 1) ^ (value >> 63));
   }
@@ -102,7 +102,7 @@ public final class ByteWriter {
     return start;
   }
 
-  /** The length as a signed varint, then the bytes. */
+  /** Writes the length as a signed varint, then the bytes. */
   public ByteWriter writeCompactBytes(byte[] source) {
     writeSignedVarint(source.length);
     return write(source);

@@ -30,12 +30,12 @@ public final class KeyCodec {
 
   private KeyCodec() {}
 
-  /** {@code MCE(userKey)}. */
+  /** Returns {@code MCE(userKey)}. */
   public static byte[] encode(byte[] userKey) {
     return MemComparable.encode(userKey);
   }
 
-  /** {@code MCE(userKey)} and the descending timestamp, in one allocation. */
+  /** Returns {@code MCE(userKey)} followed by the inverted timestamp. */
   public static byte[] encode(byte[] userKey, long timestamp) {
     int length = MemComparable.encodedLength(userKey.length);
     byte[] out = new byte[length + TIMESTAMP_LENGTH];
@@ -49,7 +49,7 @@ public final class KeyCodec {
     return userKey.length == 0 ? userKey : encode(userKey);
   }
 
-  /** The user key of {@code MCE(K)}. */
+  /** Decodes {@code MCE(K)} into the user key. */
   public static byte[] decode(byte[] encodedKey) {
     return MemComparable.decode(encodedKey);
   }
@@ -147,7 +147,7 @@ public final class KeyCodec {
         && Arrays.equals(versionedKey, 0, encodedKey.length, encodedKey, 0, encodedKey.length);
   }
 
-  /** The key on disk: {@code 'z'} and the key. */
+  /** Returns the key as stored on disk, with the prefix {@code 'z'}. */
   public static byte[] dataKey(byte[] key) {
     byte[] out = new byte[key.length + 1];
     out[0] = DATA_PREFIX;

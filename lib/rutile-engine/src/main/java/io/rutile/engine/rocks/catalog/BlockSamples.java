@@ -60,7 +60,10 @@ final class BlockSamples {
     return samples;
   }
 
-  /** Skips the rest of the current block, which may be shared with other data. */
+  /**
+   * Takes one sample. It starts at the next block boundary, because the current block may contain
+   * data outside the range.
+   */
   private void sample(Runnable step) {
     long before = PerfContext.readCounters().blockReadBytes();
     long read = before;
@@ -89,7 +92,7 @@ final class BlockSamples {
     return entries.isValid() && Bytes.inRange(entries.key(), start, end);
   }
 
-  /** The mean of two keys read as fractions. */
+  /** Returns the key halfway between two keys, treating them as base-256 fractions. */
   private static byte[] midpoint(byte[] low, byte[] high) {
     int length = Math.max(low.length, high.length);
     byte[] mean =

@@ -43,10 +43,13 @@ public final class SstCatalog {
   private static final int LAST_LEVEL = 6;
   private static final int PAGE_FILES = Threshold.of(256);
 
-  /** A smaller file cannot distort a region's size by much. */
+  /** Smaller files are not sampled, because they cannot distort a region's size by much. */
   private static final long MIN_SAMPLED_BYTES = 4 << 20;
 
-  /** A file is uniform if no sample differs from its mean compression by this factor. */
+  /**
+   * A file counts as uniform if every sample's compression ratio is within this factor of the
+   * file's mean.
+   */
   private static final double UNIFORM_FACTOR = 1.5;
 
   /**
@@ -60,7 +63,7 @@ public final class SstCatalog {
     }
   }
 
-  /** Each is null until it is first needed. */
+  /** A file's cached properties. Each is null until it is first needed. */
   private static final class CachedProperties {
     volatile @Nullable SstSummary summary;
     volatile @Nullable Newest newest;
@@ -92,9 +95,9 @@ public final class SstCatalog {
   }
 
   /**
-   * The levels that have files in a range, newest first.
+   * Returns the levels that have files in [lower, upper), newest first.
    *
-   * @param upper empty for no bound
+   * @param upper the exclusive upper bound; empty for none
    */
   public List<LevelFiles> levels(ColumnFamilyHandle cf, byte[] lower, byte[] upper) {
     return LevelFiles.in(database.getNativeHandle(), cf.getNativeHandle(), lower, upper);
@@ -164,8 +167,8 @@ public final class SstCatalog {
   }
 
   /**
-   * The size of all levels within a file's key range, cached from the first call. Measuring that
-   * for an L0 file visits most other files.
+   * Returns the total size of all levels within a file's key range. The first result is cached,
+   * because measuring it for an L0 file visits most other files.
    */
   public long spanBytes(String name, LongSupplier measure) {
     CachedProperties cached = cached(name);
@@ -195,7 +198,10 @@ public final class SstCatalog {
     return samples == null ? List.of() : samples;
   }
 
-  /** Null until a scan has {@linkplain #setNewest recorded} it. */
+  /**
+   * Returns the file's newest timestamp, or null until a scan has {@linkplain #setNewest recorded}
+   * it.
+   */
   public @Nullable Newest newest(String name) {
     return cached(name).newest;
   }
@@ -212,7 +218,7 @@ public final class SstCatalog {
     return cached;
   }
 
-  /** All zero if the file is gone. */
+  /** Returns the file's summary, or an all-zero one if the file is gone. */
   public SstSummary summary(String name) {
     CachedProperties cached = cached(name);
     SstSummary summary = cached.summary;
@@ -241,7 +247,8 @@ public final class SstCatalog {
       reader.open(directory.resolve(name).toString());
       return read.from(reader);
     } catch (RocksDBException | IOException e) {
-      // Usually a compaction has just deleted it. Reads report any other cause.
+      // Usually a compaction has just deleted the file. Any other cause will also fail ordinary
+      // reads, which report it.
       LOG.atDebug().addKeyValue("file", name).setCause(e).log("failed to read an SST file");
       return null;
     }

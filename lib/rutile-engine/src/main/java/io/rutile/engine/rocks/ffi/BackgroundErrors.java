@@ -69,7 +69,7 @@ public final class BackgroundErrors {
   private static final MethodHandle RESET = Symbols.function("reset_status", ONE_POINTER);
   private static final MethodHandle FREE = Symbols.function("free", ONE_POINTER);
 
-  /** A C function without effects, for the other events. */
+  /** A harmless C function, used as the no-op callback for all other events. */
   private static final long IGNORE =
       Linker.nativeLinker().defaultLookup().findOrThrow("labs").address();
 
@@ -84,8 +84,9 @@ public final class BackgroundErrors {
   }
 
   /**
-   * The C API's options struct begins with the {@code DBOptions} fields, and the call touches no
-   * others, so a {@code DBOptions} handle can be passed.
+   * Adds a listener with {@code function} in the given callback slots. A {@code DBOptions} handle
+   * can be passed as the C API's options struct, which begins with the same fields; the call
+   * touches no others.
    */
   private static void add(DBOptions options, long function, int... callbacks) {
     Long[] arguments = Collections.nCopies(LISTENER_ARGUMENTS, IGNORE).toArray(Long[]::new);

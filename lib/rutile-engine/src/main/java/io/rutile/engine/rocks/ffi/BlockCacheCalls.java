@@ -13,7 +13,10 @@ public final class BlockCacheCalls {
 
   private BlockCacheCalls() {}
 
-  /** The Java handle is what the C API expects: a pointer to a shared pointer to the cache. */
+  /**
+   * Sets the capacity. The Java handle is already what the C API expects: a pointer to a shared
+   * pointer to the cache.
+   */
   public static void setCapacity(Cache cache, long bytes) {
     try {
       SET_CAPACITY.invokeExact(cache.getNativeHandle(), bytes);

@@ -30,7 +30,9 @@ public final class CachedLookup {
   private static final MethodHandle FREE =
       Symbols.function("free", FunctionDescriptor.ofVoid(JAVA_LONG));
 
-  /** Only event loops make such lookups, so there are few buffers. */
+  /**
+   * One argument buffer per thread. Only event loops make these lookups, so there are few buffers.
+   */
   private static final ThreadLocal<OffHeapBuffer> ARGUMENTS =
       ThreadLocal.withInitial(OffHeapBuffer::new);
 
@@ -46,8 +48,8 @@ public final class CachedLookup {
   private CachedLookup() {}
 
   /**
-   * Any error abandons the read. The retry on a thread pool then reports the error with its proper
-   * kind.
+   * Returns the value, or null if the key is absent. Any error abandons the read; the retry on a
+   * thread pool then reports the error with its proper kind.
    */
   public static byte @Nullable [] get(
       RocksDB database, ColumnFamilyHandle family, ReadOptions options, byte[] key) {

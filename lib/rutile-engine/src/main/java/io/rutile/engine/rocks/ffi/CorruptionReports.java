@@ -73,7 +73,10 @@ public final class CorruptionReports {
     }
   }
 
-  /** Reports the error if a data file is to blame, and returns whether one is. */
+  /**
+   * Reports the error if a corrupt or lost data file caused it, and returns whether that was the
+   * case.
+   */
   static boolean onCompactionError(String message) {
     if (!message.startsWith("Corruption") && !isLostData(message)) {
       return false;

@@ -129,7 +129,7 @@ public final class EncryptedEnvironment {
     return new EncryptedEnvironment(platform, keys);
   }
 
-  /** New options that use the environment; null means unencrypted files. */
+  /** Returns new options that use the environment. A null environment means unencrypted files. */
   public static Options options(@Nullable EncryptedEnvironment environment) {
     Options options = new Options();
     if (environment != null) {

@@ -27,9 +27,9 @@ import org.rocksdb.ThreadType;
  * after RocksDB's handler, and ends the process first, with the right status. Java's shutdown hooks
  * have run by then. Handlers of native libraries that were loaded earlier are skipped.
  *
- * <p>In an application's process, that is done only if an engine is still open when the JVM starts
- * to shut down. Otherwise the last engine to close replaces the threads if the cipher has left them
- * attached to the JVM.
+ * <p>When embedded in an application, {@code _exit} is registered only if an engine is still open
+ * when the JVM starts to shut down. Otherwise, closing the last engine replaces RocksDB's
+ * background threads if encryption has left them attached to the JVM.
  */
 @SuppressWarnings("restricted") // This class exists to call C.
 public final class ExitHandler {
@@ -42,7 +42,7 @@ public final class ExitHandler {
 
   private ExitHandler() {}
 
-  /** Declares that the process belongs to an application. Call before the library is loaded. */
+  /** Declares that the engine is embedded in an application. Call before the library is loaded. */
   public static synchronized void leaveToHost() {
     embedded = true;
   }
@@ -93,7 +93,10 @@ public final class ExitHandler {
     }
   }
 
-  /** The engines stay open, because the application's own hooks may be using them. */
+  /**
+   * Registers the handler if an engine is still open. The engines are not closed, because the
+   * application's own shutdown hooks may be using them.
+   */
   private static synchronized void onShutdown() {
     if (engines > 0) {
       register();

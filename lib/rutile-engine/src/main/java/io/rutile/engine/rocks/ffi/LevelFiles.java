@@ -91,11 +91,11 @@ public final class LevelFiles {
   }
 
   /**
-   * The files that overlap [lower, upper), grouped into sorted runs. Below L0, files are disjoint
-   * only by internal key: neighbors can share a user key, of which the first has the newer entry. A
-   * new run starts there.
+   * Returns the files that overlap [lower, upper), grouped into sorted runs. Below L0, files are
+   * disjoint only by internal key: adjacent files can share a user key, and the first then has the
+   * newer entry. A new run starts at such a boundary.
    *
-   * @param upper empty for no bound
+   * @param upper the exclusive upper bound; empty for none
    */
   public List<List<String>> runs(byte[] lower, byte[] upper) {
     List<List<String>> runs = new ArrayList<>();
@@ -128,7 +128,10 @@ public final class LevelFiles {
     return runs;
   }
 
-  /** All listed files. In level 0 they include those that only overlap another one. */
+  /**
+   * Returns all listed files. In L0, these include files that overlap another listed file but not
+   * the range itself.
+   */
   public List<Sst> files() {
     return IntStream.range(0, names.size())
         .mapToObj(i -> new Sst(names.get(i), smallest.get(i), largest.get(i)))
@@ -139,17 +142,17 @@ public final class LevelFiles {
     return Arrays.compareUnsigned(key, other) < 0;
   }
 
-  /** Whether the level's files overlap one another, and any may be the newer one. */
+  /** Whether this is L0, whose files may overlap and are not ordered by age. */
   public boolean isUnordered() {
     return level == 0;
   }
 
   /**
-   * The levels with files that overlap [lower, upper), newest first.
+   * Lists the levels with files that overlap [lower, upper), newest first.
    *
    * @param database the database's native handle
    * @param family the CF's native handle
-   * @param upper empty for no bound
+   * @param upper the exclusive upper bound; empty for none
    */
   public static List<LevelFiles> in(long database, long family, byte[] lower, byte[] upper) {
     return in(database, family, ALL_LEVELS, lower, upper);

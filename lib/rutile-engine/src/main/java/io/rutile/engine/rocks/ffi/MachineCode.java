@@ -47,8 +47,8 @@ final class MachineCode {
   }
 
   /**
-   * ARM's instruction cache is not coherent with stores, which emulators do not show. The function
-   * is in libgcc, a dependency of RocksDB's library.
+   * Flushes the instruction cache, which on ARM is not coherent with stores. Emulators do not
+   * reproduce this. The function is in libgcc, a dependency of RocksDB's library.
    */
   private static void syncInstructionCache(long start, long end) throws Throwable {
     Linker.nativeLinker()

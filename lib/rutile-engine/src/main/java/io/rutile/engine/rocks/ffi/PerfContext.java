@@ -9,9 +9,9 @@ import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 
 /**
- * RocksDB's counters for the calling thread. They live in thread-local storage of the operating
- * system thread, whose address is cached here. A virtual thread changes carriers, so it would read
- * another thread's counters, or freed memory, and is refused.
+ * Reads RocksDB's perf counters for the calling thread. They live in the OS thread's thread-local
+ * storage, whose address is cached here. Virtual threads are not supported: they change carriers,
+ * and would read another thread's counters or freed memory.
  */
 public final class PerfContext {
   // Values of the C API's metric enum.

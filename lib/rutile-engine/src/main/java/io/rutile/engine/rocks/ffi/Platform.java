@@ -8,7 +8,7 @@ public enum Platform {
   LINUX_X86_64,
   LINUX_AARCH64;
 
-  /** Null on any other platform. */
+  /** Returns the current platform, or null if it is not supported. */
   static @Nullable Platform current() {
     return switch (describeCurrent()) {
       case "Linux on amd64" -> LINUX_X86_64;

@@ -11,7 +11,11 @@ import org.rocksdb.Status;
 public final class RocksErrors {
   private RocksErrors() {}
 
-  /** The exception to throw; {@code what} names the directory, file or operation. */
+  /**
+   * Returns the exception to throw.
+   *
+   * @param what the directory, file or operation, as the prefix of the message
+   */
   public static EngineException translate(String what, RocksDBException e) {
     EngineException.Kind kind = kindOf(e);
     String cause =
@@ -27,7 +31,10 @@ public final class RocksErrors {
     return translated;
   }
 
-  /** Whether a read stopped at a limit set by its options: the read tier, or entries to skip. */
+  /**
+   * Whether a read stopped at a limit set by its options: the read tier, or the maximum number of
+   * skipped entries.
+   */
   public static boolean isIncomplete(RocksDBException e) {
     Status status = e.getStatus();
     return status != null && status.getCode() == Status.Code.Incomplete;
@@ -71,8 +78,9 @@ public final class RocksErrors {
   }
 
   /**
-   * Also matches on the message, because a stalled write gets only the text of the original error,
-   * and RocksJava has no status code for a compaction that lacks space.
+   * Whether the error is a full disk. Also matches on the message, because a stalled write gets
+   * only the text of the original error, and RocksJava has no status code for a compaction that
+   * lacks space.
    */
   private static boolean isFullDisk(RocksDBException e) {
     String message = String.valueOf(e.getMessage());
@@ -115,7 +123,9 @@ public final class RocksErrors {
     return isLockFailure(message) ? EngineException.Kind.LOCKED : EngineException.Kind.IO;
   }
 
-  /** RocksDB has no code of its own for a held LOCK file; these are its two texts. */
+  /**
+   * Matches RocksDB's two messages for a LOCK file that is already held, which has no status code.
+   */
   private static boolean isLockFailure(String message) {
     return message.contains("LOCK")
         && (message.contains("lock hold by current process")

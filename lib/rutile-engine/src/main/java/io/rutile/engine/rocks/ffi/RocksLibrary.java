@@ -54,7 +54,7 @@ public final class RocksLibrary {
     loaded = true;
   }
 
-  /** A copy on {@code java.library.path} needs no temporary directory. */
+  /** Tries to load a copy on {@code java.library.path}, which needs no temporary directory. */
   @SuppressWarnings("restricted")
   private static boolean loadInstalled() {
     try {

@@ -31,12 +31,12 @@ import org.rocksdb.Snapshot;
 /**
  * Starts scans that bypass RocksDB's iterator and read the cached blocks of a database directly.
  *
- * <p>A scan combines the memtables at one point in time with the files at a later one. What was
- * flushed or compacted in between is seen twice, never missed, and the snapshot is held, so
- * compactions keep everything that it sees, except the versions that GC drops.
+ * <p>A scan combines the memtables at one point in time with the files at a later one. Data that
+ * was flushed or compacted in between is seen twice, but never missed. The scan holds a snapshot,
+ * so compactions keep everything visible to it, except the versions that GC drops.
  *
  * <p>Tombstones need special handling: an iterator skips them, so the merge cannot see that they
- * delete keys in another run. Point tombstones are noticed by {@link SkippedDeletions}, range
+ * delete keys in another run. Point tombstones are detected by {@link SkippedDeletions}, range
  * tombstones by {@link RangeTombstones} and {@link SstFile}. No scan starts until {@link SelfCheck}
  * has passed.
  *
@@ -81,7 +81,10 @@ public final class BlockReader implements AutoCloseable {
   private final Supplier<CompletableFuture<Boolean>> selfCheck;
   private volatile CompletableFuture<Boolean> usable = DISABLED;
 
-  /** A disabled reader. Must be created before the first write to the opened database. */
+  /**
+   * Creates a reader, initially disabled. It must be created before the first write to the opened
+   * database.
+   */
   public BlockReader(Source source) {
     this(source, SelfCheck::result);
   }
@@ -99,7 +102,7 @@ public final class BlockReader implements AutoCloseable {
   }
 
   /**
-   * Sets the options that the reader depends on, so that no new default of RocksDB changes them.
+   * Explicitly sets the options that the reader depends on, in case RocksDB changes their defaults.
    */
   public static void pinOptions(ColumnFamilyOptions family, BlockBasedTableConfig table) {
     table.setFormatVersion(FORMAT_VERSION);
@@ -175,10 +178,10 @@ public final class BlockReader implements AutoCloseable {
   }
 
   /**
-   * A scan of [lower, upper), or null if RocksDB's iterator has to do it. The caller holds the
-   * snapshot.
+   * Starts a scan of [lower, upper), or returns null if RocksDB's iterator must be used. The caller
+   * holds the snapshot.
    *
-   * @param upper empty for no bound
+   * @param upper the exclusive upper bound; empty for none
    * @param skippedMax the maximum number of consecutive hidden entries to skip before falling back
    *     to RocksDB's iterator
    */

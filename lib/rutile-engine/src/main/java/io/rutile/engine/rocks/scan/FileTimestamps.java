@@ -28,7 +28,7 @@ final class FileTimestamps {
     this.files = files;
   }
 
-  /** Those of the files that may have a version or a tombstone newer than {@code afterTs}. */
+  /** Returns the files that may have a version or a tombstone newer than {@code afterTs}. */
   List<String> newerThan(long afterTs, List<String> names) {
     return afterTs == 0 ? names : names.stream().filter(name -> isNewer(name, afterTs)).toList();
   }

@@ -33,7 +33,7 @@ final class MergingIterator implements AutoCloseable {
   private @Nullable SortedRun current;
   private long fenceAddress;
 
-  /** 0 for no fence. */
+  /** The fence key's length; 0 if there is no fence. */
   private int fenceLength;
 
   /** The length of the common prefix of the current key and the fence. */
@@ -47,9 +47,9 @@ final class MergingIterator implements AutoCloseable {
   private int used;
 
   /**
-   * @param runs newest first, each on its first entry
+   * @param runs the runs, newest first, each positioned on its first entry
    * @param upperBound the exclusive upper bound; empty for none
-   * @param resources closed after the runs
+   * @param resources objects to close after the runs
    */
   MergingIterator(
       List<? extends SortedRun> runs, byte[] upperBound, List<? extends AutoCloseable> resources) {
@@ -88,7 +88,7 @@ final class MergingIterator implements AutoCloseable {
     return chooseValue();
   }
 
-  /** Fills a batch with the current run's following values, up to the fence. */
+  /** Fills a batch with the current run's next entries, up to the fence, and returns the count. */
   int lookAhead(EntriesAhead into, int most) {
     if (used < exposed) {
       // The caller is stepping one entry at a time; a step must not cost a full look-ahead.

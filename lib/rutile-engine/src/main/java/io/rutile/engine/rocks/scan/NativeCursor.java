@@ -17,17 +17,19 @@ import org.rocksdb.AbstractRocksIterator;
  *
  * <p>A scan that has taken many forward steps, or is known to be long, switches from the iterator
  * to reading SST blocks directly, which is several times faster ({@link MergingIterator}). If it
- * meets something that only RocksDB understands, it falls back to the iterator and tries again
+ * meets data that the block reader does not support, it falls back to the iterator and tries again
  * later.
  */
 final class NativeCursor extends InPlaceCursor {
   /** Starts block scans. */
   interface BlockScans {
     /**
-     * Starts a block scan of the cursor's range at that key, or returns null if that is impossible.
+     * Starts a block scan of the cursor's range at {@code from}, or returns null if that is
+     * impossible.
      *
-     * @param skippedMax the most consecutive hidden entries that it may skip. They can be far
-     *     beyond the wanted rows, so the limit grows only with the work done.
+     * @param skippedMax the maximum number of consecutive hidden entries to skip. Such entries may
+     *     lie far beyond the rows that the caller needs, so the limit grows only with the work
+     *     done.
      */
     @Nullable MergingIterator scan(byte[] from, int skippedMax);
   }
@@ -40,7 +42,7 @@ final class NativeCursor extends InPlaceCursor {
    */
   private static final int STEPS_BEFORE_BLOCK_SCAN = Threshold.of(512);
 
-  /** Caps the steps between attempts, which double after each refusal. */
+  /** The maximum number of steps between attempts. The number doubles after each failed attempt. */
   private static final int MAX_STEPS_BEFORE_BLOCK_SCAN = Threshold.of(1 << 20);
 
   private final GuardedIterator cursor;
@@ -142,7 +144,7 @@ final class NativeCursor extends InPlaceCursor {
     return afterMove();
   }
 
-  /** The block reader's view from that key on, or null if it declines. For tests. */
+  /** Starts a block scan at {@code from}, or returns null if that is impossible. For tests. */
   @Nullable MergingIterator scanBlocks(byte[] from, int skippedMax) {
     return blocks.scan(from, skippedMax);
   }

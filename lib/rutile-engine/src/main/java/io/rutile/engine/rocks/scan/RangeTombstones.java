@@ -13,18 +13,21 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * The range tombstones that may be in the memtables of one column family. A memtable iterator does
- * not report them, although they hide keys in SST files. They get there in two ways.
+ * Tracks the range tombstones that may be in the memtables of one column family. A memtable
+ * iterator does not report them, although they hide keys in SST files. They enter a memtable in two
+ * ways:
  *
  * <ul>
  *   <li>By a write. Each is recorded here before it is written, and is followed in its batch by a
- *       point tombstone, which RocksDB counts per memtable. When both counts are zero, every
- *       recorded tombstone that had been written before is in a file.
+ *       point tombstone, which RocksDB counts per memtable. When the counts of both the active and
+ *       the immutable memtables are zero, every recorded tombstone that was already written is in a
+ *       file.
  *   <li>By WAL replay, which {@link ReplayedMemtable} tracks.
  * </ul>
  *
- * <p>A scan asks after taking its snapshot and before listing the files, so a tombstone that it
- * must honour is either reported here or is in a file, which {@link SstFile} refuses. Thread-safe.
+ * <p>A scan calls {@link #mayCover} after taking its snapshot and before listing the files. So a
+ * tombstone that affects the scan is either reported here, or is in a file that {@link SstFile}
+ * rejects. Thread-safe.
  */
 final class RangeTombstones {
   /**
@@ -67,7 +70,10 @@ final class RangeTombstones {
     this.replayed = new ReplayedMemtable(database, family);
   }
 
-  /** Records a batch's range tombstones before it is written. The caller marks them afterwards. */
+  /**
+   * Records a batch's range tombstones before it is written. The caller marks them as written
+   * afterwards.
+   */
   List<Tombstone> record(EncodedBatch batch) {
     List<Tombstone> found = new ArrayList<>();
     batch.forEach(

@@ -202,7 +202,10 @@ final class SelfCheck {
     }
   }
 
-  /** Lengths are compared first, so that a wrong one is not used to read memory. */
+  /**
+   * Checks an entry against the iterator's, and advances the iterator. Lengths are compared first,
+   * so that a wrong length is never used to read memory.
+   */
   private static void expect(
       RocksIterator expected, long key, int keyLength, long value, int valueLength) {
     require(

@@ -10,6 +10,8 @@ final class SkippedDeletions {
   private SkippedDeletions() {}
 
   /**
+   * Returns the calling thread's count.
+   *
    * @throws FallbackException on a virtual thread, which has no counter of its own
    */
   static long count() {

@@ -47,7 +47,9 @@ abstract class SortedRun implements AutoCloseable {
     throw new IllegalStateException("no entries have been exposed for reading in place");
   }
 
-  /** Whether this is an L0 run, whose entries may be newer or older than those of another. */
+  /**
+   * Whether this is an L0 run, whose entries may be newer or older than those of another L0 run.
+   */
   abstract boolean isUnordered();
 
   @Override

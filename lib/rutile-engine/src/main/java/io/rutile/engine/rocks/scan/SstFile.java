@@ -11,9 +11,9 @@ import org.rocksdb.SstFileReaderIterator;
 import org.rocksdb.TableProperties;
 
 /**
- * One of the database's SST files, opened separately for {@link SstBlockIterator}, along with
- * whether that may read it. Thread-safe and reference-counted, so that it is closed only when
- * unused.
+ * One of the database's SST files, opened separately for {@link SstBlockIterator}. It also records
+ * whether the block reader supports the file. Thread-safe and reference-counted, so that it is
+ * closed only when unused.
  */
 final class SstFile {
   private static final String BYTEWISE = "leveldb.BytewiseComparator";
@@ -71,7 +71,9 @@ final class SstFile {
   }
 
   /**
-   * @throws FallbackException if a scan at that sequence number may not read the file
+   * Checks that a scan at this sequence number may read the file.
+   *
+   * @throws FallbackException if it may not
    */
   void check(long sequence) {
     if (refusal != null) {

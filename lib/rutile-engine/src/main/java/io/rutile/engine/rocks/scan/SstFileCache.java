@@ -14,7 +14,7 @@ import org.rocksdb.RocksDBException;
  * The SST files that the block reader has open, sharing the database's block cache. Thread-safe.
  */
 final class SstFileCache implements AutoCloseable {
-  /** These descriptors come on top of the database's own. */
+  /** The limit on open files. These descriptors are in addition to the database's own. */
   private static final int OPEN_MAX = Threshold.of(512);
 
   private final BlockReader.Source source;
@@ -33,9 +33,9 @@ final class SstFileCache implements AutoCloseable {
   }
 
   /**
-   * A file that the database has just listed; the caller releases it.
+   * Opens or reuses a file that the database has just listed. The caller must release it.
    *
-   * @throws FallbackException if a scan at that sequence number may not read it
+   * @throws FallbackException if a scan at this sequence number may not read the file
    */
   SstFile acquire(String name, long sequence) {
     while (true) {
@@ -112,7 +112,7 @@ final class SstFileCache implements AutoCloseable {
     });
   }
 
-  /** Called when no scan is left. */
+  /** Call only after all scans have finished. */
   @Override
   public void close() {
     open.values().forEach(SstFile::closeIfUnused);

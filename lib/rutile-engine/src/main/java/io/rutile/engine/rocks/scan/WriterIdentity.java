@@ -27,7 +27,7 @@ final class WriterIdentity {
 
   private WriterIdentity() {}
 
-  /** False also for a file that cannot be read or understood. */
+  /** Whether the file has both properties. Returns false if it cannot be read or parsed. */
   static boolean isPresent(DataFiles files, Path file) {
     try {
       ByteReader footer =
