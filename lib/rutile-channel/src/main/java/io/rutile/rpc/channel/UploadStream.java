@@ -58,7 +58,7 @@ public final class UploadStream<Q> implements AutoCloseable {
     while (!done.isDone() && !call.isReady()) {
       if (!signals.tryAcquire(stallTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new TimeoutException(
-            "the receiver has accepted nothing for " + stallTimeout.toSeconds() + " s");
+            "the receiver has not accepted any data for " + stallTimeout.toSeconds() + " s");
       }
     }
     if (done.isDone()) {

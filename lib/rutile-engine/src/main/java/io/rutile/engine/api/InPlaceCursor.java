@@ -95,7 +95,7 @@ public abstract class InPlaceCursor implements AutoCloseable {
    * @param count the entry's one-based position in the batch
    */
   public void skip(int count) {
-    throw new IllegalStateException("no entries have been exposed for reading in place");
+    throw new IllegalStateException("cannot skip without a look-ahead batch");
   }
 
   /** Sets {@link #valueAddress}, which must be nonzero, and {@link #valueLength} for the entry. */

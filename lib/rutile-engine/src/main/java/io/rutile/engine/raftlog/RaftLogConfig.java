@@ -33,7 +33,7 @@ public record RaftLogConfig(
     @Setting(
             key = "batch-compression-threshold",
             about =
-                "Size from which Raft log entries are compressed with zstd; 0 disables compression.",
+                "Minimum size of a Raft log entry to compress with zstd; 0 disables compression.",
             byDefault = "4KB",
             bytes = true)
         long compressionThresholdBytes) {

@@ -85,7 +85,7 @@ public record CfConfig(
     @Setting(
             about =
                 "Maximum total size of the input files of one compaction. It also limits how much"
-                    + " of the next level one file overlaps, and so what compacting a region rewrites.",
+                    + " of the next level one file overlaps, and thus how much data a region's compaction rewrites.",
             byDefault = "256MB",
             min = "1MB",
             bytes = true,
@@ -115,7 +115,7 @@ public record CfConfig(
             key = "bottommost-level-compression",
             about =
                 "Compression algorithm for the bottommost level, which holds most of the data;"
-                    + " disable follows compression-per-level.",
+                    + " if set to disable, compression-per-level applies.",
             byDefault = "zstd",
             oneOf = {"disable", "no", "lz4", "lz4hc", "zstd", "snappy", "zlib", "bzip2"})
         String bottommostCompression,

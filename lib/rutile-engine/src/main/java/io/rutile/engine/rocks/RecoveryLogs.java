@@ -105,7 +105,9 @@ final class RecoveryLogs {
         file.setLength(later.emptyBytes());
         file.getFD().sync();
       }
-      LOG.atWarn().addKeyValue("path", later.file()).log("emptied a WAL file with a torn start");
+      LOG.atWarn()
+          .addKeyValue("path", later.file())
+          .log("emptied a WAL file whose first record is invalid");
     }
   }
 

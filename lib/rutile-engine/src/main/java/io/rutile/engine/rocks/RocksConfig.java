@@ -140,7 +140,7 @@ public record RocksConfig(
     @Setting(
             key = "rocksdb.titan.enabled",
             about =
-                "Whether column families may store large values in blob files. Region size estimates are less accurate then.",
+                "Whether column families may store large values in blob files. This makes region size estimates less accurate.",
             byDefault = "false")
         boolean titan,
     @Setting(

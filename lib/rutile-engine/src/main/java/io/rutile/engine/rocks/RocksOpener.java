@@ -128,7 +128,7 @@ final class RocksOpener {
       }
       LOG.atWarn()
           .addKeyValue("path", path)
-          .log("ignoring an incomplete last record in the WAL, as a full disk leaves it");
+          .log("ignoring an incomplete last WAL record, probably left by a full disk");
       options.database().setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
       return openFamilies(path, options, wanted, false);
     }

@@ -59,7 +59,10 @@ final class WalArchive {
     try {
       Files.deleteIfExists(directory);
     } catch (IOException e) {
-      LOG.atInfo().addKeyValue("path", directory).setCause(e).log("kept the WAL archive");
+      LOG.atInfo()
+          .addKeyValue("path", directory)
+          .setCause(e)
+          .log("failed to remove the WAL archive directory");
     }
   }
 }

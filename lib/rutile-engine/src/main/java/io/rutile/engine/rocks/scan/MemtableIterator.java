@@ -61,7 +61,7 @@ final class MemtableIterator extends SortedRun {
         iterator.status();
       } catch (RocksDBException e) {
         if (RocksErrors.isIncomplete(e)) {
-          throw new FallbackException("a memtable has too many hidden entries in a row");
+          throw new FallbackException("a memtable has too many consecutive hidden entries");
         }
         throw RocksErrors.translate("failed to scan memtables", e);
       }

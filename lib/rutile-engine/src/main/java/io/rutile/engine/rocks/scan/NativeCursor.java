@@ -78,7 +78,7 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   protected void enter() {
     if (slot != NOT_HELD) {
-      throw new IllegalStateException("the cursor is held");
+      throw new IllegalStateException("the cursor is already held");
     }
     slot = cursor.gate().enter();
   }

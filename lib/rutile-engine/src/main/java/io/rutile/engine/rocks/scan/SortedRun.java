@@ -44,7 +44,7 @@ abstract class SortedRun implements AutoCloseable {
 
   /** Moves to the entry at this one-based position in the look-ahead batch. */
   void skip(EntriesAhead batch, int count) {
-    throw new IllegalStateException("no entries have been exposed for reading in place");
+    throw new IllegalStateException("cannot skip without a look-ahead batch");
   }
 
   /**

@@ -361,7 +361,7 @@ final class SstBlockIterator extends SortedRun {
       iterator().status();
     } catch (RocksDBException e) {
       if (RocksErrors.isIncomplete(e)) {
-        throw new FallbackException("an SST file has too many hidden entries in a row");
+        throw new FallbackException("an SST file has too many consecutive hidden entries");
       }
       throw RocksErrors.translate("failed to scan SST files", e);
     }
