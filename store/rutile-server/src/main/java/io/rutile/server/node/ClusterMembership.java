@@ -76,6 +76,7 @@ final class ClusterMembership {
     this.meta =
         io.rutile.proto.metapb.Store.newBuilder()
             .setAddress(ports.address())
+            .setPeerAddress(ports.address()) // TiKV sends CheckLeader here, with no fallback
             .setStatusAddress(ports.statusAddress())
             .setVersion(cluster.versionToReport(oldestPd))
             .setGitHash(Build.GIT_HASH)

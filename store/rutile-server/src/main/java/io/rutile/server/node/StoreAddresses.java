@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A cache of other stores' addresses from PD. An entry is dropped when a call to it fails.
+ * A cache of other stores' peer addresses from PD. An entry is dropped when a call to it fails.
  * Thread-safe.
  */
 final class StoreAddresses {
@@ -25,7 +25,8 @@ final class StoreAddresses {
     }
     return pd.store(storeId)
         .thenApply(store -> {
-          ServerTarget target = new ServerTarget(pd.clusterId(), storeId, store.getAddress());
+          ServerTarget target =
+              new ServerTarget(pd.clusterId(), storeId, PdGateway.peerAddress(store));
           known.put(storeId, target);
           return target;
         })

@@ -42,6 +42,11 @@ public interface PdGateway {
   /** The store's metadata; tombstones included. */
   CompletionStage<Store> store(long storeId);
 
+  /** The address at which a store serves other stores. TiFlash serves clients at another one. */
+  static String peerAddress(Store store) {
+    return store.getPeerAddress().isEmpty() ? store.getAddress() : store.getPeerAddress();
+  }
+
   /** All stores, including tombstones. */
   CompletionStage<List<Store>> allStores();
 

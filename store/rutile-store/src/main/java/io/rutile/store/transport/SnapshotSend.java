@@ -11,6 +11,7 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.UploadStream;
+import io.rutile.store.pd.PdGateway;
 import io.rutile.store.snapshot.SnapshotSource;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +65,7 @@ final class SnapshotSend {
 
   private void send(Store receiver, RaftMessage head, SnapshotSource source)
       throws InterruptedException, ExecutionException, TimeoutException {
-    Channel channel = link.sharedChannel(StoreStream.addressOf(receiver));
+    Channel channel = link.sharedChannel(PdGateway.peerAddress(receiver));
     try (UploadStream<SnapshotChunk> stream =
         new UploadStream<>(
             channel.newCall(TikvGrpc.getSnapshotMethod(), CallOptions.DEFAULT), STALL_TIMEOUT)) {

@@ -170,11 +170,6 @@ abstract class StoreStream<F extends MessageLite, R> {
     return new ServerTarget(dialer.pd().clusterId(), storeId, address);
   }
 
-  /** The address at which a store accepts connections from other stores. */
-  static String addressOf(Store store) {
-    return store.getPeerAddress().isEmpty() ? store.getAddress() : store.getPeerAddress();
-  }
-
   final synchronized void close() {
     state = State.CLOSED;
     discard();
@@ -199,7 +194,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   }
 
   private void open(Store store) {
-    String address = addressOf(store);
+    String address = PdGateway.peerAddress(store);
     Channel own = dialer.channels().channel(target(address), connection);
     Call opened = new Call(address, own.newCall(method, CallOptions.DEFAULT));
     ClientCalls.asyncClientStreamingCall(opened.grpc, opened);

@@ -92,8 +92,9 @@ class StoreAccidentsTest {
     assertThatThrownBy(() -> start("clone", Map.of()))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining(original.address());
-    assertThat(client.getStore(original.storeId()).join().getAddress())
-        .isEqualTo(original.address());
+    assertThat(client.getStore(original.storeId()).join())
+        .extracting(store -> store.getAddress(), store -> store.getPeerAddress())
+        .containsOnly(original.address());
     assertThat(fatal).isEmpty();
   }
 
