@@ -27,6 +27,7 @@ import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.liveness.StoreLiveness;
@@ -451,8 +452,8 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public CompletionStage<Void> checkConsistency(long regionId) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
+  public CompletionStage<HashComparison> checkConsistency(long regionId) {
+    CompletableFuture<HashComparison> done = new CompletableFuture<>();
     offer(new PeerCommand.CheckConsistency(regionId, false, done), done);
     return done;
   }

@@ -12,6 +12,7 @@ import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.liveness.StoreLiveness;
@@ -108,10 +109,10 @@ public interface Store extends RaftKv, AutoCloseable {
 
   /**
    * Starts a consistency check of a region that this store leads. The stage completes once the
-   * replicas have been asked to hash their data, or fails with a region error. A replica that
-   * differs from the majority is replaced.
+   * leader has sent its hash, and fails if it cannot. A replica that differs from the majority is
+   * replaced.
    */
-  CompletionStage<Void> checkConsistency(long regionId);
+  CompletionStage<HashComparison> checkConsistency(long regionId);
 
   /**
    * Transfers this store's leaders away before a shutdown. The stage completes when the new leaders

@@ -9,6 +9,7 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.io.IOException;
@@ -47,7 +48,7 @@ class ConsistencyTest {
     }
   }
 
-  private static CompletableFuture<Void> check(SimCluster cluster, String key) {
+  private static CompletableFuture<HashComparison> check(SimCluster cluster, String key) {
     RegionHeartbeatRequest where = cluster.pd().locate(SimClient.bytes(key));
     assertThat(where).isNotNull();
     return cluster
@@ -62,8 +63,11 @@ class ConsistencyTest {
     try (SimCluster cluster = replicated(71)) {
       corrupt(cluster, wrong, "a", "wrong");
 
-      assertThat(cluster.runUntil(check(cluster, "a")::isDone, 5 * SECOND)).isTrue();
+      CompletableFuture<HashComparison> check = check(cluster, "a");
       cluster.runNanos(20 * SECOND);
+      assertThat(check).isCompleted();
+      assertThat(check.join().matches().get(cluster.storeId(1))).isCompletedWithValue(wrong == 2);
+      assertThat(check.join().matches().get(cluster.storeId(2))).isCompletedWithValue(false);
       assertThat(reportingStores(cluster)).as("one check is no proof").isEmpty();
       cluster.runNanos(50 * SECOND);
 
@@ -187,9 +191,9 @@ class ConsistencyTest {
       ReplicationTest.replicate(cluster, "a");
       RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
       int follower = (cluster.indexOf(where.getLeader().getStoreId()) + 1) % 3;
-      CompletionStage<Void> asked =
+      CompletionStage<HashComparison> asked =
           cluster.store(follower).checkConsistency(where.getRegion().getId());
-      CompletionStage<Void> unknown = cluster.store(follower).checkConsistency(4711);
+      CompletionStage<HashComparison> unknown = cluster.store(follower).checkConsistency(4711);
       cluster.runNanos(SECOND);
       assertThat(asked).isCompletedExceptionally();
       assertThat(unknown).isCompletedExceptionally();
@@ -204,7 +208,7 @@ class ConsistencyTest {
       SplittableRandom random = new SplittableRandom(seed);
       client.put("key-5", "1");
       ReplicationTest.replicate(cluster, "key-5");
-      List<CompletableFuture<Void>> checks = new ArrayList<>();
+      List<CompletableFuture<HashComparison>> checks = new ArrayList<>();
       cluster.network().disturb(0.02, 0.02);
       for (int step = 0; step < 60; step++) {
         for (int i = 0; i < 8; i++) {

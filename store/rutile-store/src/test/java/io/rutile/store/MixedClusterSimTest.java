@@ -2,19 +2,26 @@ package io.rutile.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.store.heal.HashComparison;
+import io.rutile.store.heal.ScrubStatus;
+import io.rutile.store.heal.Scrubber;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A region moves from a store that behaves like TiKV to Rutile stores, and back. */
+/** Rutile stores share regions with stores that behave like TiKV or TiFlash. */
 class MixedClusterSimTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int TIKV = 0;
@@ -54,12 +61,15 @@ class MixedClusterSimTest {
 
       lead(cluster, 1);
       client.put("b", "2");
-      CompletableFuture<Void> compared =
+      CompletableFuture<HashComparison> compared =
           cluster
               .store(1)
               .checkConsistency(ReplicationTest.where(cluster, "a").getRegion().getId())
               .toCompletableFuture();
       assertThat(cluster.runUntil(compared::isDone, 20 * SECOND)).isTrue();
+      assertThat(compared.join().expectsAnswers())
+          .as("TiKV's hash is sent, although GC has never run")
+          .isFalse();
       cluster.crash(TIKV);
       client.put("c", "3");
       cluster.start(TIKV);
@@ -77,6 +87,55 @@ class MixedClusterSimTest {
           .hasSize(4)
           .isEqualTo(ReplicationTest.dump(cluster, 1))
           .isEqualTo(ReplicationTest.dump(cluster, 2));
+    }
+  }
+
+  private static int addTikv(SimCluster cluster) {
+    int index = cluster.add(RaftstoreConfig.defaults());
+    cluster.start(index);
+    cluster.behaveAsTikv(index);
+    return index;
+  }
+
+  /** Adds a store with a learner of the first region, as TiDB's placement rule for TiFlash does. */
+  private static int addTiFlash(SimCluster cluster) {
+    int index = addTikv(cluster);
+    cluster.pd().setLabel(cluster.storeId(index), "engine", "tiflash");
+    Peer learner =
+        Peer.newBuilder()
+            .setId(cluster.pd().allocId())
+            .setStoreId(cluster.storeId(index))
+            .setRole(PeerRole.Learner)
+            .build();
+    long regionId = ReplicationTest.where(cluster, "a").getRegion().getId();
+    ReplicationTest.change(cluster, regionId, ConfChangeType.AddLearnerNode, learner);
+    assertThat(cluster.runUntil(() -> cluster.hasPeer(index, regionId), 20 * SECOND)).isTrue();
+    return index;
+  }
+
+  private static ScrubStatus scrub(SimCluster cluster) {
+    long leader = ReplicationTest.where(cluster, "a").getLeader().getStoreId();
+    Scrubber scrubber = cluster.store(cluster.indexOf(leader)).scrubber();
+    scrubber.request();
+    cluster.runNanos(10 * SECOND);
+    assertThat(scrubber.status().running()).isFalse();
+    return scrubber.status();
+  }
+
+  @Test
+  void onlyALiveTikvStoreStopsTheScrubsComparisons() {
+    try (SimCluster cluster = new SimCluster(7, 3, RaftstoreConfig.defaults(), directory)) {
+      new SimClient(cluster).put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      addTiFlash(cluster);
+      assertThat(scrub(cluster).regions()).as("with TiFlash").isOne();
+
+      int tikv = addTikv(cluster);
+      assertThat(scrub(cluster).regions()).as("with TiKV").isZero();
+
+      cluster.stop(tikv);
+      cluster.pd().setState(cluster.storeId(tikv), StoreState.Tombstone);
+      assertThat(scrub(cluster).regions()).as("after TiKV's removal").isOne();
     }
   }
 }

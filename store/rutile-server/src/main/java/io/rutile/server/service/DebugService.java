@@ -10,6 +10,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.client.debug.ConsistencyReport;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
@@ -53,6 +54,7 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.repair.RegionRecords;
@@ -60,6 +62,7 @@ import io.rutile.store.repair.StoreRecords;
 import io.rutile.txn.mvcc.RangeProperties;
 import io.rutile.txn.request.RequestMemory;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,6 +79,9 @@ import java.util.function.Supplier;
  * its entries are read by region and index.
  */
 final class DebugService extends DebugGrpc.DebugImplBase {
+  /** How much longer than the leader a replica may take to hash its data. */
+  private static final Duration HASH_TIMEOUT = Duration.ofSeconds(10);
+
   private final Store store;
   private final KvEngine engine;
   private final StoreRecords records;
@@ -321,8 +327,9 @@ final class DebugService extends DebugGrpc.DebugImplBase {
     answer(
         call,
         () -> {
-          store.checkConsistency(request.getRegionId()).toCompletableFuture().join();
-          return RegionConsistencyCheckResponse.getDefaultInstance();
+          HashComparison comparison =
+              store.checkConsistency(request.getRegionId()).toCompletableFuture().join();
+          return ConsistencyReport.toResponse(ConsistencyVerdict.await(comparison, HASH_TIMEOUT));
         });
   }
 

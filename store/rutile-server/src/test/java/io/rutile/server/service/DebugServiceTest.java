@@ -11,6 +11,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.rutile.base.config.ConfigItem;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.client.debug.ConsistencyReport;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineStatistics;
 import io.rutile.engine.api.KvEngine;
@@ -37,6 +38,7 @@ import io.rutile.rpc.http.HttpException;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
+import io.rutile.store.heal.HashComparison;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -156,7 +158,8 @@ class DebugServiceTest {
   @Test
   void checksConsistencyOnlyForLocalRegions() {
     var request = RegionConsistencyCheckRequest.newBuilder();
-    assertThat(debug.checkRegionConsistency(request.setRegionId(2).build())).isNotNull();
+    assertThat(ConsistencyReport.of(debug.checkRegionConsistency(request.setRegionId(2).build())))
+        .contains("stores [5] match the leader in all data as of log index 11");
     assertThatThrownBy(() -> debug.checkRegionConsistency(request.setRegionId(3).build()))
         .hasMessageContaining("region 3");
   }
@@ -172,7 +175,9 @@ class DebugServiceTest {
       case "region" -> (long) arguments[0] == 2 ? Optional.of(status) : Optional.empty();
       case "checkConsistency" ->
           (long) arguments[0] == 2
-              ? CompletableFuture.completedFuture(null)
+              ? CompletableFuture.completedFuture(
+                  new HashComparison(
+                      11, "all data", Map.of(5L, CompletableFuture.completedFuture(true)), true))
               : CompletableFuture.failedFuture(RegionErrors.regionNotFound((long) arguments[0]));
       default -> throw new IllegalStateException(method);
     };

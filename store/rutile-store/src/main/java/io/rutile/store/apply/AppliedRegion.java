@@ -184,28 +184,21 @@ final class AppliedRegion implements EntryReader.Visitor {
     services
         .scan()
         .accept(() -> {
+          RegionHash hash = null;
           try (frozen) {
-            RegionHash hash =
+            hash =
                 HashMethod.hash(
                     frozen,
                     hashed.region(),
                     method,
                     services.hooks().recordReader(),
                     services.hooks()::collectedUpTo);
-            if (hash == null) {
-              LOG.atDebug()
-                  .addKeyValue("region_id", hashed.id())
-                  .log(
-                      "consistency check skipped: GC may have removed versions that other replicas"
-                          + " still have");
-              return;
-            }
-            services.listener().hashComputed(hashed.id(), hashed.self().getId(), index, hash);
           } catch (EngineException e) {
             if (!services.listener().readFailed(hashed.id(), e)) {
               throw e;
             }
           }
+          services.listener().hashComputed(hashed.id(), hashed.self().getId(), index, hash);
         });
   }
 

@@ -2,14 +2,15 @@ package io.rutile.store.apply;
 
 import io.rutile.proto.eraftpb.Entry;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Events that an apply worker reports to peers, apart from apply progress. Called on the worker's
  * thread or on a scan thread. Must return immediately, and must not drop events.
  */
 public interface ApplyListener {
-  /** Reports the hash of a region's data as of {@code index}. */
-  void hashComputed(long regionId, long peerId, long index, RegionHash hash);
+  /** Reports the hash of a region's data as of {@code index}, or null if it has none. */
+  void hashComputed(long regionId, long peerId, long index, @Nullable RegionHash hash);
 
   /**
    * Region {@code targetId} is applying CommitMerge, and needs the source to apply up to {@code

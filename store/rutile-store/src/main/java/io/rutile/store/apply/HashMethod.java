@@ -1,6 +1,7 @@
 package io.rutile.store.apply;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.observe.RecordReader;
@@ -32,7 +33,19 @@ public final class HashMethod {
     if (!mixed) {
       return ConsistencyHash.context(collected);
     }
-    return tikvMethod.equals("raw") ? RawHash.CONTEXT : MvccHash.context(collected);
+    // TiKV skips the check at a safe point of 0, so a cluster without GC uses the next higher one.
+    return tikvMethod.equals("raw")
+        ? RawHash.CONTEXT
+        : MvccHash.context(Math.max(collected, TimeStamp.compose(1, 0)));
+  }
+
+  /** Describes the data that a context selects, for the operator. */
+  public static String scope(ByteString context) {
+    if (MvccHash.isSelectedBy(context)) {
+      return "transactional data newer than timestamp " + MvccHash.safePoint(context);
+    }
+    long safePoint = ConsistencyHash.safePoint(context);
+    return safePoint == 0 ? "all data" : "the data that GC keeps at safe point " + safePoint;
   }
 
   /** The hash, or null if this replica cannot take part. Reads the whole region. */

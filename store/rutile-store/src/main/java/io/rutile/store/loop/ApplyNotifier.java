@@ -8,6 +8,7 @@ import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.StoreCommand;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns apply workers' events into commands for the store loops. Thread-safe.
@@ -17,7 +18,7 @@ import java.util.function.Consumer;
 record ApplyNotifier(Consumer<StoreCommand> toLoop, Quarantine quarantine)
     implements ApplyListener {
   @Override
-  public void hashComputed(long regionId, long peerId, long index, RegionHash hash) {
+  public void hashComputed(long regionId, long peerId, long index, @Nullable RegionHash hash) {
     toLoop.accept(new PeerCommand.HashComputed(regionId, peerId, index, hash));
   }
 

@@ -14,6 +14,7 @@ import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.ApplyServices;
 import io.rutile.store.apply.ApplyWorker;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.Healer;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.peer.api.PeerCommand;
@@ -160,14 +161,11 @@ public final class StoreAgents implements AutoCloseable {
         metrics);
   }
 
-  /**
-   * Runs a consistency check. The scan worker computes the hash, so a task queued after it signals
-   * completion.
-   */
+  /** Runs a consistency check for the scrub. Completes once this store has hashed its replica. */
   private CompletionStage<Void> compare(long regionId) {
-    CompletableFuture<Void> asked = new CompletableFuture<>();
-    toLoop(new PeerCommand.CheckConsistency(regionId, true, asked));
-    return asked.thenRunAsync(() -> {}, context.workers()::scan);
+    CompletableFuture<HashComparison> sent = new CompletableFuture<>();
+    toLoop(new PeerCommand.CheckConsistency(regionId, true, sent));
+    return sent.thenRun(() -> {});
   }
 
   public Scrubber scrubber() {

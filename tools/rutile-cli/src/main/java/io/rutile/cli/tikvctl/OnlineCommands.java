@@ -1,6 +1,7 @@
 package io.rutile.cli.tikvctl;
 
 import com.google.protobuf.ByteString;
+import io.rutile.client.debug.ConsistencyReport;
 import io.rutile.proto.debugpb.GetMetricsRequest;
 import io.rutile.proto.debugpb.GetMetricsResponse;
 import io.rutile.proto.debugpb.ModifyTikvConfigRequest;
@@ -97,9 +98,13 @@ final class OnlineCommands {
       name = "consistency-check",
       mixinStandardHelpOptions = true,
       description =
-          "Runs a consistency check on a region that this store leads. A replica that differs"
-              + " from the majority is replaced.")
+          "Compares the replicas of a region that this store leads, and prints what was compared."
+              + " A replica that differs from the majority is replaced.")
   static final class ConsistencyCheck implements Callable<Integer> {
+    private static final String NO_REPORT =
+        "the store reported no comparison: TiKV compares nothing on request, and Rutile before"
+            + " 0.6.0 only logs the result. Transfer the region's leader to a current Rutile store";
+
     @ParentCommand TikvCtlCommand ctl;
 
     @Option(
@@ -114,7 +119,10 @@ final class OnlineCommands {
       return ctl.withRunning(store -> {
         RegionConsistencyCheckRequest request =
             RegionConsistencyCheckRequest.newBuilder().setRegionId(region).build();
-        store.client().debug(debug -> debug.checkRegionConsistency(request));
+        ctl.print(
+            ConsistencyReport.of(
+                    store.client().debug(debug -> debug.checkRegionConsistency(request)))
+                .orElseThrow(() -> new TikvCtlException(NO_REPORT)));
         ctl.print("success!");
       });
     }

@@ -118,8 +118,7 @@ final class SimGateway implements PdGateway, OrderSink {
 
   @Override
   public CompletionStage<List<Store>> allStores() {
-    GetAllStoresRequest request =
-        GetAllStoresRequest.newBuilder().setExcludeTombstoneStores(true).build();
+    GetAllStoresRequest request = GetAllStoresRequest.getDefaultInstance();
     return atStart(session -> StoreCalls.all(session, request).getStoresList());
   }
 

@@ -171,8 +171,13 @@ class TikvCtlOnlineTest {
     assertThat(refused.err())
         .startsWith("rutile: " + node.store.address())
         .contains("gc.batch-keys");
-    assertThat(Ctl.done(atHost("consistency-check", "-r", Long.toString(region))))
-        .isEqualTo("success!\n");
+  }
+
+  @Test
+  void consistencyCheckFailsIfNothingWasCompared() {
+    Ctl check = Ctl.run(atHost("consistency-check", "-r", Long.toString(region)));
+    assertThat(check.code()).isEqualTo(1);
+    assertThat(check.err()).contains("nothing was compared: the region has only one replica");
   }
 
   @Test

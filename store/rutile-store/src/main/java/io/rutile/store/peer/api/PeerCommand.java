@@ -13,6 +13,7 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.RegionHash;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.region.SplitScan;
 import java.util.List;
 import java.util.Set;
@@ -199,9 +200,9 @@ public sealed interface PeerCommand extends StoreCommand {
    * Starts a consistency check.
    *
    * @param scrub whether to refuse if a difference would stop a store
-   * @param done completes once the leader has applied ComputeHash
+   * @param done completes once the leader has sent its hash
    */
-  record CheckConsistency(long regionId, boolean scrub, CompletableFuture<Void> done)
+  record CheckConsistency(long regionId, boolean scrub, CompletableFuture<HashComparison> done)
       implements ForRepair {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -212,9 +213,9 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * Proposes ComputeHash, now that the cluster's stores are known.
    *
-   * @param mixed whether any of them is not a Rutile store
+   * @param mixed whether any of them runs TiKV
    */
-  record ComputeHash(long regionId, boolean mixed, CompletableFuture<Void> done)
+  record ComputeHash(long regionId, boolean mixed, CompletableFuture<HashComparison> done)
       implements ForRepair {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -222,8 +223,8 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Hash of the peer's data after the entry at {@code index}. May be lost: it is one check. */
-  record HashComputed(long regionId, long peerId, long index, RegionHash hash)
+  /** Hash of the peer's data after the entry at {@code index}; null if it has none. */
+  record HashComputed(long regionId, long peerId, long index, @Nullable RegionHash hash)
       implements ForRepair {}
 
   /**

@@ -6,7 +6,10 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.release.StoreProgram;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metapb.StoreLabel;
+import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
 import io.rutile.proto.raftcmdpb.ComputeHashRequest;
@@ -16,12 +19,18 @@ import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.HashMethod;
 import io.rutile.store.apply.RegionHash;
+import io.rutile.store.heal.HashComparison;
 import io.rutile.store.peer.admin.AdminProposer;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.log.Replica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * TiKV may hold a replica, all use TiKV's hash ({@link HashMethod}).
  *
  * <p>UnsafeDestroyRange bypasses Raft and makes healthy replicas differ for a while, so the scrub
- * never uses VerifyHash.
+ * never uses VerifyHash. TiFlash ignores both commands, so its learners are not compared.
  */
 final class ConsistencyCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyCheck.class);
@@ -50,9 +59,13 @@ final class ConsistencyCheck {
 
   private record LeaderHash(long index, byte[] hash) {}
 
+  /** A caller that waits for this leader to hash its data as of the entry at {@code index}. */
+  private record PendingCheck(long index, String scope, CompletableFuture<HashComparison> done) {}
+
   private final Replica replica;
   private final AdminProposer proposer;
   private final HashVotes votes;
+  private final List<PendingCheck> pending = new ArrayList<>();
   private @Nullable LocalHash localHash;
   private @Nullable LeaderHash leaderHash;
 
@@ -63,7 +76,7 @@ final class ConsistencyCheck {
   }
 
   void check(PeerCommand.CheckConsistency check) {
-    CompletableFuture<Void> done = check.done();
+    CompletableFuture<HashComparison> done = check.done();
     if (!replica.node().isLeader()) {
       done.completeExceptionally(replica.notLeader());
       return;
@@ -78,22 +91,28 @@ final class ConsistencyCheck {
                 RegionErrors.serverIsBusy("the store list is not available from PD"));
             return;
           }
-          boolean mixed = !stores.stream().allMatch(ConsistencyCheck::isRutile);
+          boolean mixed = stores.stream().anyMatch(ConsistencyCheck::runsTikv);
           if (mixed && check.scrub()) {
-            done.completeExceptionally(
-                RegionErrors.serverIsBusy("the cluster has stores other than Rutile's"));
+            done.completeExceptionally(RegionErrors.serverIsBusy("the cluster has TiKV stores"));
           } else {
             host.post(regionId, new PeerCommand.ComputeHash(regionId, mixed, done));
           }
         });
   }
 
-  private static boolean isRutile(Store store) {
-    return StoreProgram.of(store.getGitHash(), "").isRutile();
+  private static boolean runsTikv(Store store) {
+    String engine =
+        store.getLabelsList().stream()
+            .filter(label -> label.getKey().equals("engine"))
+            .map(StoreLabel::getValue)
+            .findAny()
+            .orElse("");
+    return store.getState() != StoreState.Tombstone
+        && StoreProgram.of(store.getGitHash(), engine) == StoreProgram.TIKV;
   }
 
   void ask(PeerCommand.ComputeHash ask) {
-    CompletableFuture<Void> done = ask.done();
+    CompletableFuture<HashComparison> done = ask.done();
     OptionalLong collected = replica.store().hooks().collectedUpTo();
     if (collected.isEmpty()) {
       done.completeExceptionally(RegionErrors.serverIsBusy("the GC safe point is not known yet"));
@@ -107,37 +126,92 @@ final class ConsistencyCheck {
             .setComputeHash(ComputeHashRequest.newBuilder().setContext(context))
             .build(),
         done,
-        outcome -> outcome.error() == null && done.complete(null));
+        outcome -> outcome.error() == null);
+    pending.removeIf(check -> check.done().isDone());
+    pending.add(new PendingCheck(replica.node().lastIndex(), HashMethod.scope(context), done));
   }
 
   void onComputed(PeerCommand.HashComputed computed) {
     if (computed.peerId() != replica.peerId()) {
       return;
     }
-    LocalHash mine = new LocalHash(computed.index(), computed.hash());
-    localHash = mine;
-    compare();
-    if (computed.hash().isExchanged()) {
-      votes.onComputed(mine.index(), mine.hash().hash());
-    } else if (replica.node().isLeader() && mine.hash().isCertain()) {
-      RegionErrorException error =
-          proposer.propose(
-              AdminRequest.newBuilder()
-                  .setCmdType(AdminCmdType.VerifyHash)
-                  .setVerifyHash(
-                      VerifyHashRequest.newBuilder()
-                          .setIndex(mine.index())
-                          .setHash(UnsafeByteOperations.unsafeWrap(mine.hash().hash())))
-                  .build(),
-              null);
-      if (error != null) {
-        LOG.atInfo()
-            .addKeyValue("region_id", replica.regionId())
-            .addKeyValue("index", mine.index())
-            .addKeyValue("error", error)
-            .log("consistency check skipped: failed to propose VerifyHash");
-      }
+    long index = computed.index();
+    List<PendingCheck> checks = pending.stream().filter(check -> check.index() <= index).toList();
+    pending.removeAll(checks);
+    RegionHash hash = computed.hash();
+    if (hash == null) {
+      skip(checks, "the data is unreadable, or GC has passed the check's safe point");
+      return;
     }
+    localHash = new LocalHash(index, hash);
+    compare();
+    if (hash.isExchanged()) {
+      complete(checks, index, votes.onComputed(index, hash.hash()), true);
+    } else if (!replica.node().isLeader()) {
+      skip(checks, "this peer is not the leader");
+    } else if (!hash.isCertain()) {
+      skip(
+          checks,
+          "TiKV releases hash this data differently; set coprocessor.consistency-check-method to"
+              + " raw on all stores");
+    } else {
+      proposeVerifyHash(index, hash, checks);
+    }
+  }
+
+  private void proposeVerifyHash(long index, RegionHash hash, List<PendingCheck> checks) {
+    Map<Long, CompletableFuture<Boolean>> unanswered = new TreeMap<>();
+    for (Peer other : replica.messenger().others()) {
+      unanswered.put(other.getStoreId(), new CompletableFuture<>());
+    }
+    Consumer<@Nullable RegionErrorException> onResult =
+        error -> {
+          if (error == null) {
+            complete(checks, index, unanswered, false);
+          } else {
+            skip(checks, "VerifyHash failed: " + error.getMessage());
+          }
+        };
+    RegionErrorException refusal =
+        proposer.propose(
+            AdminRequest.newBuilder()
+                .setCmdType(AdminCmdType.VerifyHash)
+                .setVerifyHash(
+                    VerifyHashRequest.newBuilder()
+                        .setIndex(index)
+                        .setHash(UnsafeByteOperations.unsafeWrap(hash.hash())))
+                .build(),
+            outcome -> onResult.accept(outcome.error()));
+    if (refusal != null) {
+      onResult.accept(refusal);
+    }
+  }
+
+  private static void complete(
+      List<PendingCheck> checks,
+      long index,
+      Map<Long, CompletableFuture<Boolean>> matches,
+      boolean expectsAnswers) {
+    for (PendingCheck check : checks) {
+      check.done().complete(new HashComparison(index, check.scope(), matches, expectsAnswers));
+    }
+  }
+
+  private void skip(List<PendingCheck> checks, String reason) {
+    LOG.atDebug()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("reason", reason)
+        .log("consistency check skipped");
+    for (PendingCheck check : checks) {
+      check
+          .done()
+          .completeExceptionally(RegionErrors.serverIsBusy("nothing was compared: " + reason));
+    }
+  }
+
+  void close() {
+    pending.forEach(check ->
+        check.done().completeExceptionally(RegionErrors.regionNotFound(replica.regionId())));
   }
 
   void onLeaderHash(AdminOutcome.HashReceived outcome) {

@@ -3,6 +3,7 @@ package io.rutile.store.peer.repair;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.RaftMessage;
@@ -10,6 +11,8 @@ import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.RegionImage;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,8 +30,8 @@ final class HashVotes {
   private static final Logger LOG = LoggerFactory.getLogger(HashVotes.class);
 
   /**
-   * Carries a hash in {@code extra_ctx}, and is never sent to TiKV. Release 0.3.1 hashes less data
-   * and uses {@code MsgAvailabilityResponse}, so that each side ignores the other's hashes.
+   * Carries a hash in {@code extra_ctx}; it is harmless to TiKV and TiFlash. Release 0.3.1 hashes
+   * less data and uses {@code MsgAvailabilityResponse}, so that each side ignores the other's.
    */
   private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgAvailabilityRequest;
 
@@ -38,6 +41,9 @@ final class HashVotes {
 
   /** The latest hash of each member, this one included. */
   private final Map<Long, Vote> votes = new HashMap<>();
+
+  /** Whether each other store's replica has this one's latest hash, by store ID. */
+  private Map<Long, CompletableFuture<Boolean>> matches = Map.of();
 
   /** The check in which a difference was last seen; 0 once all replicas agree again. */
   private long disputedIndex;
@@ -51,10 +57,13 @@ final class HashVotes {
     this.replica = replica;
   }
 
-  void onComputed(long index, byte[] hash) {
+  /** Sends this replica's hash, and returns {@link #matches} for it. */
+  Map<Long, CompletableFuture<Boolean>> onComputed(long index, byte[] hash) {
+    matches = new TreeMap<>();
     Vote vote = new Vote(index, ByteString.copyFrom(hash));
     ExtraMessage extra = ExtraMessage.newBuilder().setType(MESSAGE).setIndex(index).build();
     for (Peer other : replica.messenger().others()) {
+      matches.put(other.getStoreId(), new CompletableFuture<>());
       replica
           .host()
           .send(
@@ -66,6 +75,7 @@ final class HashVotes {
                   .build());
     }
     record(replica.peerId(), vote);
+    return matches;
   }
 
   void onMessage(RaftMessage message) {
@@ -83,10 +93,17 @@ final class HashVotes {
     if (mine == null || mine.index() != vote.index()) {
       return;
     }
+    for (Peer other : replica.messenger().others()) {
+      Vote theirs = votes.get(other.getId());
+      CompletableFuture<Boolean> match = matches.get(other.getStoreId());
+      if (match != null && theirs != null && theirs.index() == mine.index()) {
+        match.complete(theirs.equals(mine));
+      }
+    }
     if (image.isMajority(votedFor(mine))) {
       outvotedIndex = 0;
     }
-    if (image.region().getPeersList().stream().allMatch(votedFor(mine))) {
+    if (image.region().getPeersList().stream().allMatch(votedFor(mine).or(this::isSilentLearner))) {
       disputedIndex = 0;
       LOG.atDebug()
           .addKeyValue("region_id", image.id())
@@ -102,6 +119,11 @@ final class HashVotes {
         }
       }
     }
+  }
+
+  /** Whether the member is a learner that has never sent a hash, as is the case with TiFlash. */
+  private boolean isSilentLearner(Peer member) {
+    return member.getRole() == PeerRole.Learner && !votes.containsKey(member.getId());
   }
 
   private Predicate<Peer> votedFor(Vote vote) {

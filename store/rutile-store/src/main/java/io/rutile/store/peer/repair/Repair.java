@@ -117,8 +117,9 @@ public final class Repair {
     forced.resign();
   }
 
-  /** Completes a pending step of unsafe recovery, since the peer is being destroyed. */
+  /** Ends pending checks and unsafe recovery steps, since the peer is being destroyed. */
   public void close() {
+    consistency.close();
     forced.finish();
   }
 }
