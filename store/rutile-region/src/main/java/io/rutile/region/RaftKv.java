@@ -52,7 +52,7 @@ public interface RaftKv {
     return failure;
   }
 
-  /** Whether an observer wants the old values of keys that are written in this region. */
+  /** Whether an observer needs the old values of keys that are written in this region. */
   default boolean wantsBefore(long regionId) {
     return false;
   }

@@ -51,7 +51,10 @@ public final class RegionErrors {
     return retryElsewhere("NotLeader", Error.newBuilder().setNotLeader(detail), text);
   }
 
-  /** NotLeader without a hint, on which every client tries another peer after a short backoff. */
+  /**
+   * Returns NotLeader without a leader hint, which makes every client try another peer after a
+   * short backoff.
+   */
   public static RegionErrorException corruptReplica(long regionId, String cause) {
     return retryElsewhere(
         "NotLeader",
@@ -283,8 +286,9 @@ public final class RegionErrors {
   }
 
   /**
-   * A request that can never fit into memory, for responses that have no other error field that
-   * clients check. RaftEntryTooLarge is the only region error that they report instead of retrying.
+   * Returns the error for a request that can never fit into memory, for responses in which clients
+   * check only the region error. RaftEntryTooLarge is the only region error that clients report
+   * instead of retrying.
    */
   public static RegionErrorException requestTooLarge(String message) {
     return new RegionErrorException(

@@ -26,8 +26,10 @@ public final class WriteQuota implements RaftKv {
   }
 
   /**
-   * @param bytes the bytes per second; 0 for no limit
-   * @param maxDelayNanos the longest delay of one write
+   * Sets the rate limit.
+   *
+   * @param bytes the limit in bytes per second; 0 for no limit
+   * @param maxDelayNanos the maximum delay of one write
    */
   public void setLimit(long bytes, long maxDelayNanos) {
     bytesPerSecond = bytes;

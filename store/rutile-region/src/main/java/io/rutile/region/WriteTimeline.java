@@ -49,7 +49,10 @@ public final class WriteTimeline {
     return applyStartNanos;
   }
 
-  /** From proposal to the leader's disk; 0 if the followers committed the entry before that. */
+  /**
+   * Time from the proposal until the entry was on the leader's disk; 0 if the followers committed
+   * it before that.
+   */
   public long persistNanos() {
     return persistNanos;
   }

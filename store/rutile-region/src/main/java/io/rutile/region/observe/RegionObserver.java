@@ -9,31 +9,37 @@ import java.util.List;
  */
 public interface RegionObserver {
   /**
-   * Whether this observer wants the old values of keys that are written in the region. Writers
-   * check before they propose, so writes already in flight may lack them. Any thread.
+   * Whether this observer needs the old values of keys that are written in the region. Writers
+   * check before they propose, so writes already in flight may lack them. May be called on any
+   * thread.
    */
   default boolean wantsBefore(long regionId) {
     return false;
   }
 
-  /** This store's peer became leader of the region in {@code term}, or stepped down. Store loop. */
+  /**
+   * This store's peer became leader of the region in {@code term}, or stepped down. Called on the
+   * store loop.
+   */
   default void onRoleChange(Region region, long term, boolean leader) {}
 
-  /** The region was created here or changed its range or peers. Store loop. */
+  /**
+   * The region was created on this store, or changed its range or peers. Called on the store loop.
+   */
   default void onRegionChange(Region region) {}
 
-  /** This store's peer of the region was destroyed. Store loop. */
+  /** This store's peer of the region was destroyed. Called on the store loop. */
   default void onRegionRemoved(Region region) {}
 
   /**
-   * Data entries are about to be written; nothing of them is readable yet. The list is valid only
-   * during the call. Apply worker.
+   * Called on an apply worker before data entries are written, while none of their changes is
+   * readable. The list is valid only during the call.
    */
   default void beforeApplied(List<AppliedBatch> batches) {}
 
   /**
-   * Data entries were applied, in order. Called once they are readable, and before their proposals
-   * complete. Apply worker.
+   * Called on an apply worker with the applied data entries in order, once they are readable and
+   * before their proposals complete.
    */
   default void onApplied(List<AppliedBatch> batches) {}
 }

@@ -44,7 +44,9 @@ public interface TxnHooks {
    */
   void onForeignData();
 
-  /** A stale read arrived above a region's safe ts, which should therefore advance soon. */
+  /**
+   * Called when a stale read arrives above a region's safe ts, which should therefore advance soon.
+   */
   default void onEarlyRead() {}
 
   /**

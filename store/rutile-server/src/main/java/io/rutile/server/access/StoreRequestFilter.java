@@ -167,7 +167,7 @@ public final class StoreRequestFilter implements RequestFilter {
   }
 
   /** client-go splits a region before it commits a very large transaction. */
-  @SuppressWarnings("deprecation") // Old clients send the single key.
+  @SuppressWarnings("deprecation") // Old clients use the deprecated split_key field.
   private static void checkSplit(Caller tenant, SplitRegionRequest split) {
     writable(tenant)
         .require(

@@ -36,7 +36,7 @@ public final class StoreTransactions implements Transactions {
   private final Supplier<@Nullable Parts> serving;
 
   /**
-   * @param serving null while the store starts
+   * @param serving supplies the dependencies, or null while the store is starting
    */
   public StoreTransactions(Supplier<@Nullable Parts> serving) {
     this.serving = serving;

@@ -30,7 +30,10 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
     return new TenantKeys(tenant, tenant.privileges().related(), "check the transaction on");
   }
 
-  /** The other column families hold MVCC records, which a raw request could forge. */
+  /**
+   * Rejects any CF but default, because the others hold MVCC records that a raw request could
+   * forge.
+   */
   public TenantKeys inColumnFamily(String name) {
     if (!name.isEmpty() && !name.equals("default")) {
       throw tenant.deny("use a column family other than default");
@@ -72,7 +75,10 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
     return tenant.deny(verb + " the range [" + start + ", " + end + ")" + advice);
   }
 
-  /** A refusal travels in a gRPC trailer and into the log, so a long key is cut short. */
+  /**
+   * Formats a key for an error. A long key is truncated, because the error is logged and sent in a
+   * gRPC trailer.
+   */
   private static String shown(byte[] key) {
     return key.length <= SHOWN_KEY_BYTES
         ? Redaction.key(key)

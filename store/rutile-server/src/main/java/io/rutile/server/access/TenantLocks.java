@@ -70,8 +70,8 @@ final class TenantLocks {
   }
 
   /**
-   * A reader whose timestamp is in the future must wait for the lock, because pushing min_commit_ts
-   * would stall the writer until that time.
+   * Whether the reader's timestamp is in the future. Such a reader must wait for the lock, because
+   * pushing min_commit_ts would stall the writer until that time.
    */
   private boolean isAhead(long callerStartTs) {
     return !TimeStamp.isMax(callerStartTs)
@@ -79,8 +79,8 @@ final class TenantLocks {
   }
 
   /**
-   * Allows for the TSO estimate lagging slightly behind a timestamp that a client has just
-   * received.
+   * Whether the transaction is older than the default TTL. Allows for the TSO estimate lagging
+   * slightly behind a timestamp that a client has just received.
    */
   private boolean isOld(long startTs) {
     long ageMillis = transactions.tsoMillis() - TimeStamp.physicalMillis(startTs);

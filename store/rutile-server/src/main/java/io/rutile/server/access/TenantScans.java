@@ -28,7 +28,7 @@ final class TenantScans {
 
   private final LongFunction<Optional<Region>> regions;
 
-  /** A scan's keys as requests name them: a reverse scan starts at its upper bound. */
+  /** A scan's start and end keys in request order: a reverse scan starts at its upper bound. */
   private record Bounds(ByteString start, ByteString end, boolean reverse) {
     static Bounds of(KeyRange range, boolean reverse) {
       ByteString lower = ByteString.copyFrom(range.start());
@@ -84,7 +84,7 @@ final class TenantScans {
     KeyRange inRegion = range.intersection(region.orElse(KeyRange.ALL));
     List<KeyRange> parts = keys.allowed().within(inRegion);
     if (parts.size() > 1) {
-      // Serving only the first part would tell the client that the region has no more keys.
+      // Serving only the first range would tell the client that the region has no more keys.
       throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");
     }
     return Bounds.of(
@@ -92,7 +92,10 @@ final class TenantScans {
         requested.reverse);
   }
 
-  /** Empty if the client's view of the region is stale, which the scan itself will report. */
+  /**
+   * Returns the region's key range, or empty if the client's view of the region is stale, which the
+   * scan itself will report.
+   */
   private Optional<KeyRange> regionRange(Context context, boolean encoded) {
     return regions
         .apply(context.getRegionId())

@@ -2,7 +2,7 @@ package io.rutile.server.access;
 
 import com.google.protobuf.ByteString;
 
-/** What access control needs from the store's transaction layer. Any thread; nothing blocks. */
+/** The transaction layer operations that access control uses. Thread-safe and non-blocking. */
 public interface Transactions {
   /** The physical time that PD's TSO should have reached by now; 0 if it is not known yet. */
   long tsoMillis();

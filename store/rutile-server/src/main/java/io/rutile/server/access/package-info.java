@@ -1,4 +1,4 @@
-/** A store's part of access control: it follows PD's policy and confines tenants to their keys. */
+/** Access control on a store: applies PD's policy and confines tenants to their keys. */
 @NullMarked
 package io.rutile.server.access;
 

@@ -115,8 +115,8 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   /**
-   * As in TiKV, a change stays in effect even if it cannot be saved, because TiDB Operator mounts
-   * the file read-only.
+   * Saves the changed keys to the file. As in TiKV, a change stays in effect even if it cannot be
+   * saved, because TiDB Operator mounts the file read-only.
    */
   private void save(Path target, TikvConfig changed, Set<String> keys) {
     Map<String, String> lines = new LinkedHashMap<>();
@@ -130,7 +130,8 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   /**
-   * The file may differ from the running settings, after an edit or a change that was not saved.
+   * Validates the new file contents, which may differ from the running settings after an edit or an
+   * unsaved change.
    */
   private void requireLoadable(String text) {
     Draft<TikvConfig> draft = mapper.parse(String.valueOf(file), text, _ -> {});

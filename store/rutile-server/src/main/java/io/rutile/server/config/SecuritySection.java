@@ -39,7 +39,7 @@ public record SecuritySection(
     }
   }
 
-  /** The files, when TLS is on. */
+  /** Returns the TLS files, or empty if TLS is off. */
   public Optional<TlsFiles> tls() {
     if (caPath.isEmpty()) {
       return Optional.empty();

@@ -218,7 +218,10 @@ public record TikvConfig(
     return items;
   }
 
-  /** On two cores, a second event loop only halves the batches that each wakeup serves. */
+  /**
+   * Returns the number of gRPC event loops. On two cores, a second loop would only halve the batch
+   * that each wakeup serves.
+   */
   private static int eventLoops(int cores) {
     return cores <= 2 ? 1 : Math.max(Math.min(cores, 5), cores / 2);
   }

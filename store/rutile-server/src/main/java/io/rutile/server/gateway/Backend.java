@@ -84,10 +84,10 @@ final class Backend {
         || cause instanceof WrongServerException;
   }
 
-  /** Must run in the caller's gRPC context. */
+  /** Forwards a call to this server. Must run in the caller's gRPC context. */
   <Q, R> ServerCall.Listener<Q> forward(ServerCall<Q, R> call, Metadata headers) {
-    // Unsent responses are off-heap, and a slow link would hold the quota against all other
-    // clients.
+    // Exempt the call from the unsent response quota: its responses are off-heap, and one slow
+    // client would otherwise use up the quota of all others.
     UnsentResponses.exemptCurrentCall();
     SocketAddress client =
         Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));

@@ -17,10 +17,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a {@code BatchCommands} frame, and the encoding of frames.
+ * One request of a {@code BatchCommands} frame. Also splits and joins frames.
  *
  * @param command the request's field number, which is also that of its response
- * @param storeId 0 if it names no store
+ * @param storeId the target store, or 0 if the request names none
  * @param stub the placeholder for an oversized request, otherwise null
  */
 record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullable Stub stub) {

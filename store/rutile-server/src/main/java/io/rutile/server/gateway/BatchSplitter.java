@@ -228,7 +228,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
       }
       hold(bytes);
       if (frameWanted && queued.isEmpty()) {
-        loop.execute(this::flush); // after the other frames of this read
+        loop.execute(this::flush); // Deferred, to batch with the other frames of this socket read.
       }
       queued.add(item);
     }
@@ -258,7 +258,7 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
         items.add(item);
         bytes += item.encoded().size() + (inFlight.add(item.id()) ? 0 : ITEM_BYTES);
       }
-      hold(-bytes); // The proxy counts them as network buffers from here on.
+      hold(-bytes); // The proxy counts these bytes as network buffers from here on.
       frameWanted = false;
       proxy.onMessage(BatchItem.join(items));
     }

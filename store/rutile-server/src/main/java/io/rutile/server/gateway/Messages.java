@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * routing. A message therefore takes no more memory than on the wire. Stateless.
  */
 final class Messages {
-  /** The same field in every request to a store. */
+  /** The field number of the context, which is the same in every request to a store. */
   private static final int CONTEXT = 1;
 
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =

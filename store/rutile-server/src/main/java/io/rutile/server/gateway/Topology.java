@@ -75,7 +75,7 @@ final class Topology {
     return leader;
   }
 
-  /** Null unless PD lists the store and it is up. */
+  /** Returns the store, or null unless PD lists it and it is up. */
   @Nullable Backend store(long id) {
     Backend store = stores.get(id);
     if (store != null && store.isUp()) {
@@ -85,7 +85,7 @@ final class Topology {
     return null;
   }
 
-  /** The message for a request that did not get to its store. */
+  /** Returns the error message for a request that did not reach its store. */
   String unreachable(long storeId) {
     Backend store = stores.get(storeId);
     return "the gateway cannot reach store "

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Text values in PD's key-value store. Methods block, and throw a {@link
- * io.rutile.base.error.RutileException} when PD refuses or does not answer.
+ * io.rutile.base.error.RutileException} when PD returns an error or does not respond.
  */
 public interface PdKeys {
   @Nullable String get(String key);

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Ties a store's directories together, since each may be a mount point that hides an older copy.
- * Every successful start writes a higher number to all directories, and to the data directory last.
- * A directory whose number is behind the data directory's is therefore not the one that the store
- * last ran with.
+ * Checks that a store's directories belong together, since each may be a mount point that hides an
+ * older copy. Every successful start writes a higher number to all directories, and to the data
+ * directory last. A directory whose number is behind the data directory's is therefore not the one
+ * that the store last ran with.
  *
  * <p>{@link DiskGeneration} covers the data directory itself. The stamps are separate from it so
  * that they stay valid across a downgrade. Used by the thread that starts the store.
@@ -74,7 +74,9 @@ public final class StartStamps {
         .orElse(0L);
   }
 
-  /** Call it once the store has loaded its peers from these directories. */
+  /**
+   * Writes the next stamp to all directories. Call once the store has loaded its peers from them.
+   */
   public void advance() throws IOException {
     long next = read(dataDirectory).map(Stamp::start).orElse(0L) + 1;
     for (Path directory : others) {

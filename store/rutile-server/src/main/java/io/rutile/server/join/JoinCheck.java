@@ -44,7 +44,7 @@ public final class JoinCheck {
     this.tls = tls;
   }
 
-  /** The program and release that a store runs. */
+  /** Returns the program and release that a store runs. */
   public static ClusterStore describe(Store store) {
     String engine = "";
     for (StoreLabel label : store.getLabelsList()) {
@@ -111,9 +111,9 @@ public final class JoinCheck {
   }
 
   /**
-   * The obstacles that remain if a new store adopts the TiKV stores' settings.
+   * Returns the incompatibilities that remain if a new store adopts the TiKV stores' settings.
    *
-   * @param advice receives the settings that it needs
+   * @param advice receives the settings that the new store needs
    */
   public List<String> fewestObstacles(List<String> advice) {
     SharedSettings usual = SharedSettings.of(APIVersion.V1, RaftstoreConfig.defaults());
@@ -151,7 +151,10 @@ public final class JoinCheck {
     return fewest == null ? List.of() : fewest;
   }
 
-  /** All obstacles to joining, as messages for the operator. Queries each TiKV store. */
+  /**
+   * Returns all incompatibilities that prevent joining, as messages for the operator. Queries each
+   * TiKV store.
+   */
   public List<String> obstacles(SharedSettings own) {
     ClusterStore joining =
         new ClusterStore("this store", StoreProgram.RUTILE, ReleaseVersion.CURRENT.toString());

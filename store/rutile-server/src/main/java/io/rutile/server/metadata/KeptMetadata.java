@@ -123,7 +123,9 @@ public final class KeptMetadata {
     return policy;
   }
 
-  /** Records the safe points that GC acts on, which are {@link SafePoints#exclusive} of PD's. */
+  /**
+   * Records the safe points that GC uses, which are the {@link SafePoints#exclusive} form of PD's.
+   */
   public synchronized SafePoints onSafePoints(SafePoints collected) {
     raise(MetadataCopy.CLUSTER_SCOPE, collected.cluster());
     collected.keyspaces().forEach(this::raise);
@@ -150,7 +152,7 @@ public final class KeptMetadata {
     pairs = Map.copyOf(fromPd);
   }
 
-  /** Empty until the store has synced with a PD that can use the copy. */
+  /** Returns the current copy, or empty until the store has synced with a PD that can use it. */
   public Optional<MetadataCopy> copy() {
     long localId = highestLocalId.getAsLong();
     long readMillis = highestReadMillis.getAsLong();
@@ -171,7 +173,7 @@ public final class KeptMetadata {
     }
   }
 
-  /** Called by one thread at a time. */
+  /** Writes the copy to disk. Called by one thread at a time. */
   void save() throws IOException {
     Optional<MetadataCopy> copy = copy();
     if (copy.isPresent()) {

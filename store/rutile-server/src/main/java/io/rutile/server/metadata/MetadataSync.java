@@ -82,9 +82,10 @@ public final class MetadataSync {
   }
 
   /**
-   * Returns false while PD has yet to merge this store's copy, or if its leader has just changed.
+   * Syncs with PD once. Returns false while PD has yet to merge this store's copy, or if its leader
+   * has just changed.
    *
-   * @throws PdException if PD refuses or does not answer
+   * @throws PdException if PD returns an error or does not respond
    */
   public boolean exchange() {
     // Fetch the timestamp first, so that it cannot come from a later leader than the one in the
@@ -125,7 +126,7 @@ public final class MetadataSync {
     }
   }
 
-  /** Returns whether PD has merged the copy. */
+  /** Sends the copy to PD, and returns whether PD has merged it. */
   private boolean handOver(LeaderHistory history) {
     MetadataCopy copy = kept.copy().orElseThrow();
     String key = MetadataKeys.INBOX_PREFIX + copy.storeId();
@@ -139,7 +140,7 @@ public final class MetadataSync {
     return false;
   }
 
-  /** Returns false if the leader changed meanwhile. */
+  /** Reads PD's metadata. Returns false if the PD leader changed meanwhile. */
   private boolean readPairs(LeaderHistory history) {
     String root = "/pd/" + Long.toUnsignedString(pd.clusterId());
     // The region map is left out, since stores report it.

@@ -16,7 +16,7 @@ import java.util.Optional;
  * Statistics of the C allocator, available from glibc 2.33 on.
  *
  * @param usedBytes the bytes allocated for memtables, caches, buffers and the JVM itself
- * @param freeBytes free in the arenas; only the pages that were touched are resident
+ * @param freeBytes the free bytes in the arenas; only the pages that were touched are resident
  */
 @SuppressWarnings("restricted") // One call into the C library.
 record MallocUse(long usedBytes, long freeBytes) {
@@ -30,7 +30,7 @@ record MallocUse(long usedBytes, long freeBytes) {
   private static final Optional<MethodHandle> MALLINFO =
       Linker.nativeLinker().defaultLookup().find("mallinfo2").map(MallocUse::link);
 
-  /** Empty with another C library. */
+  /** Returns the current statistics, or empty if the C library does not provide them. */
   static Optional<MallocUse> now() {
     return MALLINFO.map(MallocUse::read);
   }

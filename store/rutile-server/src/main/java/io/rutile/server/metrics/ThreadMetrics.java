@@ -78,7 +78,7 @@ public final class ThreadMetrics implements Readings {
     states.forEach((state, count) -> sink.put("tikv_threads_state", Map.of("state", state), count));
   }
 
-  /** Returns the thread's state. */
+  /** Reports a thread's metrics, and returns its state. */
   private static String readThread(Path thread, Sink sink) throws IOException {
     String stat = Files.readString(thread.resolve("stat"));
     int nameEnd = stat.lastIndexOf(')');

@@ -13,7 +13,7 @@ package io.rutile.server.node;
  * <p>Owned by one thread.
  */
 final class BackgroundBudget {
-  /** No limit, as in the settings. */
+  /** Means no limit, as it does in the configuration. */
   static final long UNLIMITED = 0;
 
   /** A budget that grows beyond this becomes unlimited. */

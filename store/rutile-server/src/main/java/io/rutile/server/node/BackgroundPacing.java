@@ -39,7 +39,7 @@ final class BackgroundPacing {
   private long[] countsBefore = {};
 
   /**
-   * @param durations the latency of requests, by their type
+   * @param durations the request latency histogram, labelled by request type
    */
   BackgroundPacing(NodeContext context, Histogram durations, KvEngine engine, StoreLayers layers) {
     this.context = context;
@@ -113,7 +113,7 @@ final class BackgroundPacing {
     return recent;
   }
 
-  /** Interpolates within the bucket of the observation with that rank. */
+  /** Returns the value at {@code rank}, interpolated within its bucket. */
   private static double percentile(double[] bounds, long[] counts, double rank) {
     double left = rank;
     for (int i = 0; i < bounds.length; i++) {

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Drives a {@link CatchUpCheck} until it is done, and starts a new one whenever corruption
- * invalidates it. Owned by: a thread of its own.
+ * Polls a {@link CatchUpCheck} on its own thread until it is done, and starts a new one whenever
+ * corruption invalidates it.
  */
 final class CatchUpPolling implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpPolling.class);
@@ -33,7 +33,7 @@ final class CatchUpPolling implements AutoCloseable {
   /** PD is asked less often than the check is polled, because it scans all regions to answer. */
   private static final int POLLS_PER_PD_REQUEST = 4;
 
-  /** Until PD has answered, a replica may be missing. */
+  /** Assumes a missing replica until PD has responded. */
   private static final Missing UNKNOWN = new Missing(1, 0);
 
   private final Supplier<CatchUpCheck> newCheck;
@@ -91,7 +91,10 @@ final class CatchUpPolling implements AutoCloseable {
     }
   }
 
-  /** TiKV's PD and older releases report nothing as missing. */
+  /**
+   * Fetches the number of missing replicas from PD. TiKV's PD and older releases always report
+   * none.
+   */
   private void askPd() {
     try {
       JsonNode counts =

@@ -48,7 +48,7 @@ final class ClusterMembership {
   /** The store ID found in the data at startup; 0 for a new store. */
   private final long storedId;
 
-  /** Refuses a store that does not fit the cluster, or whose data is a copy. */
+  /** Rejects a store that is incompatible with the cluster, or whose data is a copy. */
   ClusterMembership(
       NodeContext context,
       Wire wire,

@@ -24,7 +24,7 @@ final class CorruptFiles {
 
   private CorruptFiles() {}
 
-  /** Where the engine's files are kept. */
+  /** Returns the directory to which the engine's corrupt files are moved. */
   static Path ofEngine(TikvConfig config) {
     return config.engineDir().resolve(DIRECTORY);
   }
@@ -33,7 +33,9 @@ final class CorruptFiles {
     return config.raftLogDir().resolve(DIRECTORY);
   }
 
-  /** Why a rebuild is refused, if the files of an earlier one are still there. */
+  /**
+   * Returns the reason for not rebuilding the store if the files of an earlier rebuild still exist.
+   */
   static Optional<String> rebuildObstacle(TikvConfig config) {
     if (!EngineDirectory.exists(ofEngine(config))) {
       return Optional.empty();
@@ -75,7 +77,10 @@ final class CorruptFiles {
     move(engine, EngineDirectory.CURRENT::equals);
   }
 
-  /** Includes the info log, which has RocksDB's account of the corruption. */
+  /**
+   * Whether the file belongs to the engine. This includes the info log, which describes the
+   * corruption.
+   */
   private static boolean isEngineFile(String name) {
     return EngineDirectory.isEncryptable(name)
         || name.startsWith("LOG")

@@ -89,7 +89,10 @@ final class GcWiring {
     }
   }
 
-  /** Tools that are unaware of keyspaces set cluster-level barriers, so those apply everywhere. */
+  /**
+   * Returns the highest safe points that the GC barriers allow. Tools that are unaware of keyspaces
+   * set cluster-level barriers, so those apply to every keyspace.
+   */
   static SafePoints belowBarriers(GetAllKeyspacesGCStatesResponse states) {
     long cluster = TimeStamp.MAX;
     for (GlobalGCBarrierInfo barrier : states.getGlobalGcBarriersList()) {
@@ -122,18 +125,15 @@ final class GcWiring {
         .anyMatch(state -> state.getState() == PeerState.Applying);
   }
 
-  /**
-   * Returns the source of the safe points that GC acts on. The store remembers them in case PD
-   * loses them.
-   */
+  /** Returns the source of the safe points for GC. The store saves them in case PD loses them. */
   static SafePoints.Source forCollection(PdClient pd, APIVersion api, KeptMetadata kept) {
     SafePoints.Source source = withRetention(safePoints(pd, api), pd);
     return () -> source.newest().thenApply(kept::onSafePoints);
   }
 
   /**
-   * PD publishes the retention setting before it advances a safe point, so the setting is read
-   * after the safe points.
+   * Adds the retention setting to the safe points. PD publishes the setting before it advances a
+   * safe point, so the setting is read last.
    */
   private static SafePoints.Source withRetention(SafePoints.Source safePoints, PdClient pd) {
     return () ->

@@ -50,7 +50,10 @@ final class IdentityChecks implements AutoCloseable {
   }
 
   /**
-   * @param others the version of the existing stores, for a cluster that has not recorded it
+   * Checks that this store's API version matches the cluster's.
+   *
+   * @param others supplies the version of the existing stores, for a cluster that has not recorded
+   *     it
    */
   void checkApiVersion(APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others)
       throws IOException {
@@ -76,7 +79,7 @@ final class IdentityChecks implements AutoCloseable {
     };
   }
 
-  /** Refuses a copy of the data directory, and starts incrementing the generation. */
+  /** Checks that the data directory is not a copy, and starts incrementing the generation. */
   void claim(long storeId, String address, boolean isOnlyStore) throws IOException {
     GenerationFile disk = new GenerationFile(directory, storeId);
     file = disk;
@@ -100,7 +103,7 @@ final class IdentityChecks implements AutoCloseable {
             last -> advance(generation, storeId, last));
   }
 
-  /** Refuses a copy of the data directory, and changes nothing. */
+  /** Checks that the data directory is not a copy, without changing anything. */
   void requireOriginal(long storeId, String address) throws IOException {
     DiskGeneration generation =
         generation(storeId, address, new GenerationFile(directory, storeId));

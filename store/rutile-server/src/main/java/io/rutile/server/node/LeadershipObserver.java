@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeadershipObserver implements RegionObserver {
   private final Set<Long> led = new HashSet<>();
 
-  /** The led regions with an empty start key: one or none. */
+  /** The IDs of the leader regions with an empty start key; there is at most one. */
   private final Set<Long> first = new HashSet<>();
 
   private @Nullable TxnStorage bound;

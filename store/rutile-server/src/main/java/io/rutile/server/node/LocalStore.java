@@ -51,7 +51,7 @@ public final class LocalStore {
     return TikvConfig.load(null, items, Machine.here());
   }
 
-  /** Keeps stores from changing how this process exits, unless one is still open at shutdown. */
+  /** Stops stores from changing how this process exits, unless one is still open at shutdown. */
   public static void leaveExitToHost() {
     ExitHandler.leaveToHost();
   }

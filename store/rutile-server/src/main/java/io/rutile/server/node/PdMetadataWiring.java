@@ -67,7 +67,7 @@ final class PdMetadataWiring implements AutoCloseable {
       }
     } catch (PdException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to copy PD's metadata");
-      // Reads need the time, to hide expired keys.
+      // Reads need PD's time to hide expired keys.
       time.onPdTime(TimeStamp.physicalMillis(new BlockingPdCalls(clock).await(pd::tso)));
     }
     sync = started;

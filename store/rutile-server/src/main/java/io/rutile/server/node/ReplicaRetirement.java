@@ -41,6 +41,8 @@ public final class ReplicaRetirement {
   private static final int VOTERS_MIN = 3;
 
   /**
+   * The result of scanning all regions in PD.
+   *
    * @param complete whether the regions cover all keys and all have leaders, so that none is
    *     unknown
    * @param held the regions with a peer on the store
@@ -51,7 +53,7 @@ public final class ReplicaRetirement {
     }
   }
 
-  /** The calls to PD. Those that declare no exception wait until it answers. */
+  /** The calls to PD. Methods that declare no exception retry until PD responds. */
   public interface Pd {
     Store store(long storeId);
 
@@ -103,7 +105,7 @@ public final class ReplicaRetirement {
     return survey(storeId).isClear();
   }
 
-  /** A region that would have no quorum without the store's replica. */
+  /** Returns a region that would have no quorum without the store's replica, if there is one. */
   public Optional<Long> dependentRegion(long storeId) {
     return survey(storeId).held().stream()
         .filter(region ->

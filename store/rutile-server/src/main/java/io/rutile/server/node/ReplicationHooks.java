@@ -53,7 +53,7 @@ public final class ReplicationHooks implements TxnHooks {
     lockHandover = storage::handOverLocks;
   }
 
-  /** Sets the source of GC's upper bound, which is unknown until then. */
+  /** Sets the source of the GC safe point, which is unknown until this call. */
   public void bindCollection(CollectionLimit limit) {
     collection = limit;
   }

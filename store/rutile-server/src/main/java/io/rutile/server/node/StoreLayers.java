@@ -27,6 +27,8 @@ record StoreLayers(
     TxnStorage storage,
     DataMovement movement) {
   /**
+   * Opens the layers in order.
+   *
    * @param links notified of failed connections to other stores
    */
   static StoreLayers open(

@@ -23,12 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running store, from the disk to the ports.
+ * A running store.
  *
  * <p>Startup opens the {@linkplain StorePorts ports}, connects to PD while the engine and the Raft
  * log recover, {@linkplain ClusterMembership joins the cluster}, builds the {@linkplain StoreLayers
  * layers}, and starts serving. Shutdown is the reverse: it transfers leaders to other stores,
- * refuses new calls, answers the calls in flight, and then closes the layers. So nothing is
+ * rejects new calls, answers the calls in flight, and then closes the layers. So nothing is
  * acknowledged that is not durable, and no thread is left.
  *
  * <p>{@link #start} and {@link #close} are called by one thread.
@@ -142,7 +142,7 @@ public final class StoreNode implements AutoCloseable {
     return store.quarantine().reopenNeeded();
   }
 
-  /** Corruption that a restart would not repair, but a {@link StoreRebuild} does. */
+  /** Describes any corruption that a restart would not repair but a {@link StoreRebuild} would. */
   Optional<String> corruptMetadata() {
     return store.quarantine().corruptMetadata();
   }

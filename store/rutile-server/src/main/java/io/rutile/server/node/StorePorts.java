@@ -131,7 +131,7 @@ final class StorePorts {
         .start();
   }
 
-  /** Returns its advertised address. */
+  /** Opens the status port and returns its advertised address. */
   private String openStatusPort(
       ServerSection config, DashboardRoutes dashboard, PdMetadataWiring pdMetadata) {
     StatusRoutes routes =
@@ -192,8 +192,8 @@ final class StorePorts {
     serving = new Serving(layers, transactions, activity);
     services.services().forEach(server::addService);
     server.setServing(true);
-    // The port opened first, but closes before the layers: it refuses new calls and drains the
-    // rest.
+    // The port is opened first but closed before the layers, so that it rejects new calls and
+    // drains those in flight.
     context.onStop(() -> {
       services.endStreams();
       server.shutdown(DRAIN_TIMEOUT.toMillis());
@@ -252,12 +252,12 @@ final class StorePorts {
     return address;
   }
 
-  /** Empty without a status port. */
+  /** Returns the advertised status address, or an empty string if there is no status port. */
   String statusAddress() {
     return statusAddress;
   }
 
-  /** Null until the store is serving. May be called by any thread. */
+  /** Returns the store, or null until it is serving. May be called by any thread. */
   @Nullable Store store() {
     StoreLayers layers = ifServing(Serving::layers);
     return layers == null ? null : layers.store();

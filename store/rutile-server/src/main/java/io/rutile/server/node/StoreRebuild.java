@@ -152,7 +152,10 @@ public final class StoreRebuild {
     return HttpServer.start(loops, endpoint.host(), endpoint.port(), router, tls);
   }
 
-  /** The store that last ran here. It is already deleted if a rebuild was interrupted. */
+  /**
+   * Finds the store that last ran in this directory. It is already deleted in PD if a rebuild was
+   * interrupted.
+   */
   private Store find(PdClient pd) {
     Endpoint endpoint = Endpoint.of(config.server().addr(), config.server().advertiseAddr());
     String address = endpoint.advertisedAt(endpoint.port());

@@ -51,7 +51,10 @@ public final class LateCommitCheck implements RegionObserver {
   private static final byte[] SCHEMA_PREFIX = {'m', 'D', 'B'};
 
   /**
-   * @param recordGap gets the encoded keys and the commit ts; must not block
+   * The dependencies of {@link #start}.
+   *
+   * @param recordGap receives the encoded key range and the commit ts of a late commit; must not
+   *     block
    */
   public record Parts(
       ReadProgress progress,
@@ -190,7 +193,8 @@ public final class LateCommitCheck implements RegionObserver {
       byte[] userKey = KeyCodec.decode(KeyCodec.truncateTimestamp(put.key()));
       return Arrays.equals(KeyCodec.encode(userKey, commitTs), put.key())
           && write.type().changesValue()
-          && write.gcFence() == null // With a fence, it only notes a rollback on an old commit.
+          && write.gcFence()
+              == null // A record with a GC fence only marks a rollback on an old commit.
           && (write.txnSource() & WRITTEN_BY_RESTORE) == 0;
     } catch (RuntimeException notAVersion) {
       return false;
@@ -198,9 +202,9 @@ public final class LateCommitCheck implements RegionObserver {
   }
 
   /**
-   * {@code br restore point} writes TiDB's schema with RawKV, at a timestamp from the start of the
-   * restore, and does not set the txn source of auto IDs. Unlike a real commit, such a write is not
-   * 1PC and does not release a lock.
+   * Whether the put was written by {@code br restore point}, which writes TiDB's schema with RawKV,
+   * at a timestamp from the start of the restore, and does not set the txn source of auto IDs.
+   * Unlike a real commit, such a write is not 1PC and does not release a lock.
    */
   private static boolean isRestoredByBr(AppliedBatch batch, Modify.Put put) {
     if (batch.onePc() || !Bytes.startsWith(put.key(), SCHEMA_PREFIX)) {
@@ -215,8 +219,9 @@ public final class LateCommitCheck implements RegionObserver {
   }
 
   /**
-   * A delayed prewrite of a pessimistic transaction can lock a key again after its commit, and the
-   * commit is then repeated. If the lookup fails, the version counts as late.
+   * Whether the version already exists. A delayed prewrite of a pessimistic transaction can lock a
+   * key again after its commit, and the commit is then repeated. If the lookup fails, the version
+   * counts as late.
    */
   private static boolean isStored(KvEngine engine, Modify.Put put) {
     try {

@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
  */
 record LedRegion(Region region, long term, RegionResolver resolver) {
 
-  /** This region after a change. It keeps its resolver if the range is the same. */
+  /** Returns the updated region, which keeps its resolver if the range is unchanged. */
   LedRegion with(Region changed) {
     return sameRange(changed)
         ? new LedRegion(changed, term, resolver)

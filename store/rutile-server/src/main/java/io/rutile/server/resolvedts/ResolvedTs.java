@@ -74,7 +74,7 @@ import org.slf4j.LoggerFactory;
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);
 
-  /** The regions of one split or failover share their first round. */
+  /** A short delay, so that the regions of one split or failover share their first round. */
   private static final long FIRST_ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
@@ -281,7 +281,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return regionIds.stream().map(led::get).filter(Objects::nonNull).toList();
   }
 
-  /** A response can list all regions of the store, which is too much work for an event loop. */
+  /**
+   * Returns a client that completes on the worker, because a response can list all regions of the
+   * store, which is too much work for an event loop.
+   */
   private static CheckLeaderClient answeringOnWorker(Parts deps) {
     return (store, request) ->
         deps.checks()
@@ -319,7 +322,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return ready;
   }
 
-  /** Runs a round for watches, beside the periodic ones; see {@link OnDemandResolver}. */
+  /**
+   * Runs an extra round for watches, independent of the periodic rounds; see {@link
+   * OnDemandResolver}.
+   */
   public CompletionStage<Void> resolveNow(
       Set<Long> regionIds, BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
     Parts deps = Objects.requireNonNull(parts);

@@ -101,7 +101,10 @@ final class RoundScheduler implements AutoCloseable {
     reschedule();
   }
 
-  /** Never postpones the next round, or a steady flow of new subscriptions would starve it. */
+  /**
+   * Moves the next round earlier if possible. It is never postponed, or a steady flow of new
+   * subscriptions would starve it.
+   */
   private void reschedule() {
     boolean sooner = nextNanos == NEVER || waitNanos() < nextNanos - clock.monotonicNanos();
     if (sooner && next.cancel()) {

@@ -73,7 +73,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
   private static final long DELAY_MILLIS_MAX = 60_000;
 
-  /** The memory charged for a queued refusal. */
+  /** The memory charged for a queued error response. */
   private static final long REFUSAL_BYTES = 512;
 
   private final ServerCallStreamObserver<BatchAnswer> call;
@@ -161,7 +161,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       answer(work, count);
       return;
     }
-    // Refusals take memory too. They are charged first, so that other event loops see them.
+    // Error responses take memory too. Charge it first, so that other event loops see it.
     memory.charge(refusals * REFUSAL_BYTES);
     try {
       if (mayQueue(refusals)) {
@@ -177,8 +177,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   /**
-   * Whether the refusals may be queued. Above 1.5 times the quota, they are queued only for a
-   * normal-sized batch from a client that keeps reading.
+   * Whether the error responses may be queued. Above 1.5 times the quota, they are queued only for
+   * a normal-sized batch from a client that keeps reading.
    */
   private boolean mayQueue(int refusals) {
     return context.memory().usedBytes() / 3 <= context.memory().limitBytes() / 2
@@ -291,7 +291,10 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    /** A skipped item that would fit on its own gets ServerIsBusy; any other is too large. */
+    /**
+     * Rejects the item if it was not decoded: with ServerIsBusy if it would fit on its own,
+     * otherwise as too large.
+     */
     private boolean refuseIfSkipped(int index) {
       BatchFrame.Skipped skipped = frame.skipped(index);
       if (skipped == null) {
@@ -418,7 +421,10 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    /** Puts go first, so that their log sync overlaps the gets that run inline. */
+    /**
+     * Submits the batched requests. Puts go first, so that their log sync overlaps the gets that
+     * run inline.
+     */
     void submitPoints() {
       if (rawPuts != null) {
         open.addAndGet(rawPuts.requests.size());

@@ -64,8 +64,8 @@ final class BatchFrame {
   private static final int ITEMS_MAX = 1 << 17;
 
   /**
-   * From this frame size on, items are sized exactly, since rough estimates would add up to
-   * needless refusals.
+   * From this frame size on, items are sized exactly, since the errors of rough estimates would add
+   * up and cause needless rejections.
    */
   private static final int SCANNED_FROM_BYTES = 256 << 10;
 

@@ -43,7 +43,7 @@ final class BatchWriter {
   /** A frame is closed early at this size, so that 128 large scans do not make one huge message. */
   private static final int FRAME_BYTES_MAX = 16 << 20;
 
-  /** The objects of a queued response, beyond its serialized size. */
+  /** The heap overhead of a queued response, on top of its serialized size. */
   private static final int ITEM_OVERHEAD_BYTES = 192;
 
   /**
@@ -162,13 +162,13 @@ final class BatchWriter {
     answers.add(finished);
   }
 
-  /** Ends the stream with {@code status}; answers that were not written are dropped. */
+  /** Ends the stream with {@code status}, and drops the responses that were not written. */
   void fail(Status status) {
     failure = status;
     scheduleFlush();
   }
 
-  /** Ends the stream once every answer added so far is written. */
+  /** Ends the stream once every response added so far is written. */
   void complete() {
     completeWhenDrained = true;
     scheduleFlush();
@@ -196,7 +196,7 @@ final class BatchWriter {
     } while (flushRequests.addAndGet(-seen) != 0);
   }
 
-  /** Returns how many answers left the queue. */
+  /** Writes responses while the transport is ready, and returns how many left the queue. */
   private int writeReady() {
     if (cancelled || ended) {
       return drop();

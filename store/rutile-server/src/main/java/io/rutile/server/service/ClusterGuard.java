@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Rejects requests that are meant for another cluster. Immutable. */
 record ClusterGuard(long clusterId) {
-  /** The status to end the call with, or null when the request may be served. */
+  /** Returns the status that rejects the request, or null if the request may be served. */
   @Nullable Status refusal(Context context) {
     long wanted = context.getClusterId();
     if (wanted == 0 || wanted == clusterId) {

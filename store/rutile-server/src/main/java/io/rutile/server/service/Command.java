@@ -121,12 +121,12 @@ final class Command<Q extends Message, R> {
     return requestItem == null ? 0 : requestItem.getNumber();
   }
 
-  @SuppressWarnings("unchecked") // The field was found by this type.
+  @SuppressWarnings("unchecked") // The getter was looked up by the request type.
   Q requestOf(Request item) {
     return (Q) Objects.requireNonNull(request).of(item);
   }
 
-  /** Answers an item of a frame, if possible without wrapping the response in an item. */
+  /** Writes the response to a batch item, if possible without allocating a wrapper for it. */
   void answer(BatchWriter writer, long id, R response, boolean javaClient) {
     if (response instanceof Message message && transportError(response) == null) {
       int field = Objects.requireNonNull(responseItem).getNumber();
@@ -142,7 +142,10 @@ final class Command<Q extends Message, R> {
         : form.item().apply(Objects.requireNonNull(responseItem), response);
   }
 
-  /** The status that replaces the response to an undetermined write; null for any other. */
+  /**
+   * Returns the status that replaces the response to an undetermined write, or null for any other
+   * response.
+   */
   @Nullable Status transportError(R response) {
     Error refusal = error != null && response instanceof Message ? error.of(response) : null;
     return refusal != null && refusal.hasUndeterminedResult()
@@ -175,7 +178,7 @@ final class Command<Q extends Message, R> {
     }
   }
 
-  /** The response for a failure, so that the client never waits for its deadline. */
+  /** Converts a failure to a response, so that the client does not wait until its deadline. */
   R failed(Throwable failure) {
     return form.of()
         .apply(
@@ -184,7 +187,7 @@ final class Command<Q extends Message, R> {
                 : noResponse.newBuilderForType().setField(regionError, errorOf(failure)).build());
   }
 
-  /** {@link #failed} as an item of a BatchCommands answer. */
+  /** Like {@link #failed}, but wrapped as a BatchCommands item. */
   Response failedItem(Throwable failure) {
     return item(failed(failure), false);
   }

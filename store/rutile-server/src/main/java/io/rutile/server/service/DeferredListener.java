@@ -7,16 +7,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a call's events, in order, until an interceptor has decided asynchronously who handles it.
- * No message arrives before the handler requests one, so only a few events can queue up.
- * Thread-safe.
+ * Buffers a call's events, in order, until an interceptor has chosen its handler asynchronously. No
+ * message arrives before the handler requests one, so only a few events can queue up. Thread-safe.
  */
 final class DeferredListener<Q> extends ServerCall.Listener<Q> {
   // Guarded by this.
   private final Deque<Consumer<ServerCall.Listener<Q>>> held = new ArrayDeque<>();
   private ServerCall.@Nullable Listener<Q> handler;
 
-  /** Replays the held events to {@code listener}, which gets all later ones directly. */
+  /** Replays the buffered events to {@code listener}, which receives all later ones directly. */
   void handTo(ServerCall.Listener<Q> listener) {
     for (var event = nextHeld(listener); event != null; event = nextHeld(listener)) {
       event.accept(listener);

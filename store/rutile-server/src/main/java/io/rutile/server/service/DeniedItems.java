@@ -31,8 +31,8 @@ final class DeniedItems {
             .build();
       }
     }
-    // Raw scans and batch gets have only region errors, and this is the only kind that clients do
-    // not retry.
+    // Raw scans and batch gets have only region errors, and RaftEntryTooLarge is the only one that
+    // clients do not retry.
     FieldDescriptor regionError = response.getDescriptorForType().findFieldByName("region_error");
     return regionError == null
         ? prototype

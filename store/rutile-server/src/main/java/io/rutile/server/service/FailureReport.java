@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs requests that failed through corrupt data or a broken invariant. It logs at most one per
+ * Logs requests that failed because of corrupt data or a broken invariant. It logs at most one per
  * second, since thousands of requests may hit the same corruption. Thread-safe.
  */
 final class FailureReport {
@@ -26,7 +26,9 @@ final class FailureReport {
   }
 
   /**
-   * @param type the kind of request
+   * Logs the failure if it indicates corruption or a bug.
+   *
+   * @param type the request type
    */
   void failed(String type, Throwable failure) {
     Throwable cause = failure;

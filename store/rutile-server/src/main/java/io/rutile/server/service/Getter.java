@@ -24,7 +24,7 @@ final class Getter<T> {
     }
   }
 
-  @SuppressWarnings("unchecked") // The getter was found by this type.
+  @SuppressWarnings("unchecked") // The getter was looked up with return type T.
   T of(Object message) {
     try {
       return (T) (Object) handle.invokeExact(message);

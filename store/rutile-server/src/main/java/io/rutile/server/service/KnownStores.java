@@ -54,7 +54,7 @@ public final class KnownStores {
     this.source = source;
   }
 
-  /** Fails if the address is not cached and PD cannot be asked. */
+  /** Finds the store at an address. Fails if the address is not cached and PD is unavailable. */
   CompletableFuture<Optional<ServerTarget>> find(String address) {
     CompletableFuture<Optional<ServerTarget>> answer;
     synchronized (this) {
@@ -113,7 +113,8 @@ public final class KnownStores {
                     clusterId.getAsLong(),
                     store.getId(),
                     ChannelPool.withoutScheme(store.getAddress())))
-            // A replacement shares its address with the store that is being removed.
+            // A replacement store has the same address as the one being removed, so keep the higher
+            // ID.
             .collect(
                 Collectors.toUnmodifiableMap(
                     ServerTarget::address,

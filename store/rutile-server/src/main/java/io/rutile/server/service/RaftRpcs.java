@@ -54,7 +54,7 @@ final class RaftRpcs {
     this.streams = streams;
   }
 
-  /** For a call that may visit every region, which takes too long for an event loop. */
+  /** Serves a call on a worker, because visiting every region takes too long for an event loop. */
   <R> void answerOffLoop(StreamObserver<R> call, Supplier<R> answer) {
     walks.execute(() -> {
       if (((ServerCallStreamObserver<R>) call).isCancelled()) {

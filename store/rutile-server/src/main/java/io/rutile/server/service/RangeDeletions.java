@@ -36,7 +36,7 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
 
   /**
    * TiDB's GC destroys only tables and indexes that no schema refers to any more. A restore that
-   * brings them back wastes space but is correct, so it must not be refused.
+   * brings them back wastes space but is correct, so such a gap must not block the restore.
    */
   public CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
       UnsafeDestroyRangeRequest request) {

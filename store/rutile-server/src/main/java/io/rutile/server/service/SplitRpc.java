@@ -25,7 +25,7 @@ record SplitRpc(Store store, APIVersion apiVersion) {
         .thenApply(SplitRpc::response);
   }
 
-  @SuppressWarnings("deprecation") // Old clients send the single key.
+  @SuppressWarnings("deprecation") // Old clients use the deprecated split_key field.
   private List<byte[]> splitKeys(SplitRegionRequest request) {
     List<ByteString> keys =
         request.getSplitKeysCount() > 0
@@ -39,7 +39,7 @@ record SplitRpc(Store store, APIVersion apiVersion) {
         .toList();
   }
 
-  @SuppressWarnings("deprecation") // Old clients read left and right.
+  @SuppressWarnings("deprecation") // Old clients read the deprecated left and right fields.
   private static SplitRegionResponse response(List<Region> regions) {
     SplitRegionResponse.Builder response = SplitRegionResponse.newBuilder().addAllRegions(regions);
     if (regions.size() == 2) {

@@ -40,7 +40,7 @@ final class TopSqlService extends ResourceMeteringPubSubGrpc.ResourceMeteringPub
     }
   }
 
-  /** A collector misses a report if it has not read the previous one. */
+  /** Sends a report, or drops it if the collector has not read the previous one. */
   private static void write(
       LongLivedCall<ResourceUsageRecord> call, List<ResourceUsageRecord> report) {
     if (call.isReady()) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class DashboardRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
-  /** The data that exists only once the store serves. */
+  /** The data sources that exist only once the store is serving. */
   public record Activity(
       Supplier<Vitals> vitals,
       Supplier<List<SlowRequest>> slowRequests,
@@ -45,9 +45,9 @@ public final class DashboardRoutes {
   private final Supplier<@Nullable Activity> activity;
 
   /**
-   * @param about the store's identity and region counts
-   * @param logFile the current log file
-   * @param activity null while the store starts
+   * @param about supplies the store's identity and region counts
+   * @param logFile supplies the current log file
+   * @param activity supplies the data sources, or null while the store is starting
    */
   public DashboardRoutes(
       Clock clock,

@@ -14,7 +14,7 @@ public final class ScrubRoutes {
   private final Supplier<@Nullable Store> store;
 
   /**
-   * @param store null until it serves
+   * @param store supplies the store, or null until it is serving
    */
   public ScrubRoutes(Supplier<@Nullable Store> store) {
     this.store = store;

@@ -3,7 +3,7 @@ package io.rutile.server.status;
 /**
  * A request in the slow log.
  *
- * @param millis when it was answered
+ * @param millis the time of the response
  * @param source the request source; the client declares both this and {@code resourceGroup}
  * @param omittedBefore the number of slow requests since the previous entry that the rate limit
  *     left out

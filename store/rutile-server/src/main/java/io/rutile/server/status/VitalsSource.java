@@ -15,7 +15,10 @@ import java.util.function.Supplier;
 
 /** Collects a serving store's {@link Vitals}. Thread-safe. */
 public final class VitalsSource implements Supplier<Vitals> {
-  /** A region counts as leaderless after two scans, so an ordinary election is never reported. */
+  /**
+   * The interval between scans for leaderless regions. A region is reported only if two scans in a
+   * row find it, so an ordinary election is never reported.
+   */
   private static final long SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
   private final Store store;

@@ -77,7 +77,10 @@ public abstract sealed class Command<R extends Message>
     return writeBytes;
   }
 
-  /** The start_ts of the transaction that sends such commands in parallel batches; otherwise 0. */
+  /**
+   * Returns the transaction's start_ts if it sends commands of this kind in parallel batches,
+   * otherwise 0.
+   */
   public long batchOf() {
     return 0;
   }

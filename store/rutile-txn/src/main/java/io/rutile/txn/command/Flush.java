@@ -28,7 +28,10 @@ import java.util.List;
  * repeats the flush.
  */
 public final class Flush extends Command<FlushResponse> {
-  /** Keeps clients from resolving the transaction key by key. */
+  /**
+   * The txn_size of a pipelined transaction: the unsigned maximum, which keeps clients from
+   * resolving its locks key by key.
+   */
   private static final long HUGE_TXN = -1L;
 
   private final FlushRequest request;

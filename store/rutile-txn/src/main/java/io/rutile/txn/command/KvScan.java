@@ -119,8 +119,8 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
   }
 
   /**
-   * A split at a raw key leaves an end key that is not validly encoded; the next encoded key is
-   * equivalent.
+   * Whether the bound equals the region's end key. A split at a raw key leaves an end key that is
+   * not validly encoded, in which case the next encoded key is equivalent.
    */
   private static boolean isRegionEnd(byte[] bound, byte[] regionEnd) {
     return Bytes.compare(bound, KeyCodec.encodeBound(KeyCodec.decodeBound(regionEnd))) == 0;

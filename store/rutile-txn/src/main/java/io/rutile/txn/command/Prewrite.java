@@ -39,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  * together. A retried request succeeds, even after the transaction has committed.
  */
 public final class Prewrite extends Command<PrewriteResponse> {
-  /** Above this many mutations, it pays to check whether the whole range is empty. */
+  /**
+   * Above this many mutations, it is cheaper to check whether the whole range is empty than to
+   * check each key.
+   */
   private static final int SKIP_CHECK_MUTATIONS = Threshold.of(12);
 
   private final PrewriteRequest request;
@@ -119,9 +122,9 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   /**
-   * Any caller's read can raise max_ts into the future, and a commit above it would be invisible to
-   * its own client. So if the client sets no max_commit_ts, the store sets one, beyond which the
-   * transaction falls back to 2PC.
+   * Returns the max_commit_ts, beyond which the transaction falls back to 2PC. The store sets one
+   * if the client does not, because any read can raise max_ts into the future, and a commit above
+   * that would be invisible to its own client.
    */
   private long maxCommitTs(CommandEnv env) {
     return request.getMaxCommitTs() != 0 || commitKind() == CommitKind.TWO_PHASES
@@ -167,7 +170,10 @@ public final class Prewrite extends Command<PrewriteResponse> {
         mutations.getFirst().encodedKey(), mutations.getLast().encodedKey());
   }
 
-  /** Clients send pessimistic actions in optimistic transactions too, where they are ignored. */
+  /**
+   * Validates and converts the mutations. Pessimistic actions are ignored in optimistic
+   * transactions, although clients send them there too.
+   */
   private List<PrewriteMutation> mutations() {
     Requests.checkStartTs(request.getStartVersion());
     Requests.checkNotEmpty(request.getMutationsList(), "mutations");

@@ -25,17 +25,17 @@ public interface ReadCommand<R> {
     return 0;
   }
 
-  /** Whether the answer depends on versions that GC removes once it passes {@link #readTs}. */
+  /** Whether the result depends on versions that GC removes once it passes {@link #readTs}. */
   default boolean readsVersions() {
     return readTs() != 0;
   }
 
-  /** Whether a region in flashback serves it at any timestamp. */
+  /** Whether a region in flashback serves this read at any timestamp. */
   default boolean runsInFlashback() {
     return false;
   }
 
-  /** Whether the answer lists pessimistic locks, which may be in the leader's memory only. */
+  /** Whether the result lists pessimistic locks, which may exist only in the leader's memory. */
   default boolean listsLocks() {
     return false;
   }
@@ -48,7 +48,7 @@ public interface ReadCommand<R> {
   /**
    * Raises max_ts and checks memory locks.
    *
-   * @throws TxnException if one blocks the read
+   * @throws TxnException if a memory lock blocks the read
    */
   void beforeSnapshot(ConcurrencyView concurrency);
 

@@ -12,7 +12,7 @@ public interface ReadEnv {
   /** Read statistics, which the read adds to. */
   ReadStatistics statistics();
 
-  /** Charged for each row of the response. */
+  /** The memory account that is charged for each row of the response. */
   RequestMemory memory();
 
   /** The read's statistics and any known timings. Called once, at the end of the read. */

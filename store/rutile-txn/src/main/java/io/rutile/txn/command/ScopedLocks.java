@@ -19,7 +19,7 @@ record ScopedLocks(List<KeyRange> ranges) {
         hasScope ? scope.getRangesList() : List.of(KeyRange.getDefaultInstance()));
   }
 
-  /** The next batch of matching locks from an encoded key on. */
+  /** Returns the next batch of matching locks, starting at the encoded key {@code fromKey}. */
   LockScanner.Batch next(CommandEnv env, byte[] fromKey, Predicate<LockRecord> filter) {
     LockScanner.Batch batch = new LockScanner.Batch();
     for (KeyRange range : ranges) {

@@ -47,7 +47,7 @@ public record WriteResult<R extends Message>(
   /**
    * The outcome of a transaction.
    *
-   * @param commitTs 0 when it is rolled back
+   * @param commitTs the commit_ts, or 0 if the transaction was rolled back
    */
   public record TxnOutcome(long startTs, long commitTs) {}
 

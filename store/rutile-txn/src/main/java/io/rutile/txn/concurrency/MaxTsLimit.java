@@ -29,8 +29,8 @@ final class MaxTsLimit {
   /**
    * A TSO sample.
    *
-   * @param atNanos when it was requested
-   * @param disproved the lowest timestamp that it proved impossible, MAX for none
+   * @param atNanos the time at which it was requested
+   * @param disproved the lowest timestamp that it showed to be invalid, or MAX for none
    */
   private record Sample(long physicalMillis, long atNanos, long disproved) {}
 
@@ -39,7 +39,7 @@ final class MaxTsLimit {
   private volatile @Nullable Sample sample;
   private volatile Runnable requestSample = () -> {};
 
-  /** The lowest timestamp that is waiting for the next sample, MAX for none. */
+  /** The lowest timestamp that exceeded the limit and awaits the next sample, or MAX for none. */
   private final AtomicLong doubted = new AtomicLong(TimeStamp.MAX);
 
   MaxTsLimit(Clock clock, Duration maxDrift) {
@@ -55,7 +55,8 @@ final class MaxTsLimit {
   /**
    * Starts a TSO sample; pass the TSO's timestamp to the returned consumer. The sample is dated to
    * the request, since the response can take seconds, and timestamps issued meanwhile are valid. A
-   * sample can disprove only timestamps that exceeded the limit before it started.
+   * sample can show a timestamp to be invalid only if that timestamp exceeded the limit before the
+   * sample started.
    */
   LongConsumer beginSample() {
     long askedNanos = clock.monotonicNanos();

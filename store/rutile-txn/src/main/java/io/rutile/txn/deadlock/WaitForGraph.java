@@ -45,7 +45,10 @@ final class WaitForGraph {
   /** A step of the search, linked back to its start. */
   private record Step(long txn, @Nullable Step previous, @Nullable Edge by) {}
 
-  /** The bytes of reports between two sweeps, and the most that a sweep keeps. */
+  /**
+   * A sweep runs after this many bytes of reports, and clears the graph if it is still larger than
+   * this.
+   */
   static final long SWEEP_BYTES = Math.max(4 << 20, Share.PESSIMISTIC_LOCKS.bytes());
 
   private static final int WAIT_OVERHEAD_BYTES = 512;

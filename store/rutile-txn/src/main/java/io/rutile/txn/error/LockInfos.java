@@ -57,7 +57,10 @@ public final class LockInfos {
     };
   }
 
-  /** Estimates the heap of a lock's contents. Short secondaries take many times their encoding. */
+  /**
+   * Estimates the heap size of a lock's contents. A short secondary key takes many times its
+   * encoded size.
+   */
   public static long heapBytes(LockInfo lock) {
     return lock.getSerializedSize()
         + 48L * lock.getSecondariesCount()

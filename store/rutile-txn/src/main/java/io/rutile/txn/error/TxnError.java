@@ -352,7 +352,7 @@ public sealed interface TxnError {
     }
   }
 
-  /** lock_only_if_exists without return_values. */
+  /** The request sets lock_only_if_exists without return_values. */
   record LockIfExistsFailed(long startTs, byte[] key) implements Abort {
     @Override
     public String code() {

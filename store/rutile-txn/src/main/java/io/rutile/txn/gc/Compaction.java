@@ -6,7 +6,7 @@ import io.rutile.engine.api.Cf;
 /**
  * A compaction that would free space.
  *
- * @param garbageShare how much of the range it would free, from 0 to 1
+ * @param garbageShare the fraction of the range that it would free, from 0 to 1
  * @param filters whether a compaction filter frees the space, so that the last level must be
  *     rewritten too
  * @param overdue whether it must run regardless of how much it rewrites

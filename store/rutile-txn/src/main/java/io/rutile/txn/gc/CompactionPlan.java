@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * which small regions share, so nearby ranges are joined. Owned by the GC worker.
  */
 final class CompactionPlan {
-  /** Uncompressed bytes of about two SST files, which two compactions would rewrite anyway. */
+  /**
+   * The maximum size of a joined range: about two SST files uncompressed, which two separate
+   * compactions would rewrite anyway.
+   */
   static final long MAX_JOINED_BYTES = 256L << 20;
 
   private final KvEngine engine;
@@ -24,7 +27,7 @@ final class CompactionPlan {
     this.engine = engine;
   }
 
-  /** Adds a range that overlaps no other one of its column family. */
+  /** Adds a compaction, whose range must not overlap another one in the same CF. */
   void add(Compaction compaction) {
     wanted.add(compaction);
   }

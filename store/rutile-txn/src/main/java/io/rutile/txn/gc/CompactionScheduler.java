@@ -56,14 +56,16 @@ public final class CompactionScheduler {
   /** The outcome of a submitted compaction. */
   public enum Outcome {
     DONE,
-    /** It would free too little. */
+    /** The compaction would free too little space. */
     DECLINED,
-    /** It failed, or was no longer wanted. */
+    /** The compaction failed or was cancelled. */
     ABANDONED
   }
 
   /**
-   * @param regions determine this store's time slots
+   * The scheduler's dependencies.
+   *
+   * @param regions the local regions, which determine this store's time slots
    */
   public record Parts(
       KvEngine engine,
@@ -113,8 +115,10 @@ public final class CompactionScheduler {
   }
 
   /**
-   * @param abandoned whether the compaction is no longer wanted
-   * @param done is called once, in a later task of the worker
+   * Queues a compaction.
+   *
+   * @param abandoned tells whether the compaction has been cancelled
+   * @param done called once with the outcome, in a later task of the worker
    */
   public void submit(Compaction compaction, BooleanSupplier abandoned, Consumer<Outcome> done) {
     KeyRange range = compaction.range();
@@ -136,7 +140,10 @@ public final class CompactionScheduler {
     }
   }
 
-  /** A range without a replica here, such as that of a removed one, need not wait for a slot. */
+  /**
+   * Returns this store's time slot for the region that contains the key. A range without a local
+   * replica, such as that of a removed region, need not wait for a slot.
+   */
   private LocalRegions.TimeSlot slotAt(byte[] dataKey) {
     for (LocalRegion region : parts.regions().all()) {
       if (Bytes.inRange(

@@ -14,11 +14,12 @@ public interface GarbageSweep {
   /**
    * What counts as garbage, and the limits of one batch.
    *
-   * @param safePoint readers are at or above it
-   * @param nowSeconds Unix time, for values that expire
-   * @param maxKeys keys with deletions
-   * @param maxBytes size of the deletions
-   * @param maxScanned records scanned, which bounds how long the snapshot is held
+   * @param safePoint the GC safe point; all readers are at or above it
+   * @param nowSeconds the Unix time, for values that expire
+   * @param maxKeys the maximum number of keys with deletions
+   * @param maxBytes the maximum size of the deletions
+   * @param maxScanned the maximum number of records to scan, which bounds how long the snapshot is
+   *     held
    */
   record Params(long safePoint, long nowSeconds, int maxKeys, long maxBytes, long maxScanned) {}
 

@@ -1,10 +1,13 @@
 package io.rutile.txn.gc;
 
-/** Work that follows the collection of transactional garbage in each GC round. */
+/** A job that runs in each GC round, after transactional garbage has been collected. */
 @FunctionalInterface
 public interface GcJob {
   GcJob NONE = (safePoints, done) -> done.run();
 
-  /** Called on the GC thread. The next round waits until {@code done} has run, on that thread. */
+  /**
+   * Runs the job's part of a round, on the GC thread. The next round waits until {@code done} has
+   * run, on that thread.
+   */
   void round(SafePoints safePoints, Runnable done);
 }

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 /**
  * The dependencies that the jobs on the GC thread share.
  *
- * @param remover also queues a job's next step, subject to the common write limit
+ * @param remover deletes garbage, and queues a job's next step subject to the common write limit
  * @param stopped whether GC is paused or closed
  */
 public record GcRuntime(

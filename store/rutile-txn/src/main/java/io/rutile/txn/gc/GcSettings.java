@@ -121,8 +121,8 @@ public record GcSettings(
   }
 
   /**
-   * A log restore writes old versions out of order, and values before their write records. BR
-   * therefore pauses GC on every store for its duration, by this setting.
+   * Whether GC is paused. BR pauses it on every store during a log restore, which writes old
+   * versions out of order, and values before their write records.
    */
   boolean isPaused() {
     return ratioThreshold < 0;

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /**
  * Runs GC's scans, deletions and compactions concurrently, off the worker that owns its state.
  *
- * @param pool has {@code gc.num-threads} threads, and one more for the compaction in flight
+ * @param pool a pool of {@code gc.num-threads} threads, plus one for the compaction in flight
  * @param paced runs a step on {@code pool}, under the background quota
  * @param worker the GC worker
  */

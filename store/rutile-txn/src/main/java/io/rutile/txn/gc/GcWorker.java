@@ -46,7 +46,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
       MetricRegistry metrics) {}
 
   /**
-   * How far garbage may have been removed.
+   * The highest safe point at which versions may have been removed.
    *
    * @param foreignData the number of Raft snapshots that had arrived when the safe point was
    *     requested
@@ -105,7 +105,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     guard = newGuard;
   }
 
-  /** For the other jobs on the GC thread. */
+  /** Returns the dependencies for other jobs on the GC thread. */
   public GcRuntime runtime() {
     return new GcRuntime(
         parts.engine(),
@@ -146,7 +146,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         : OptionalLong.of(known.upTo());
   }
 
-  /** The next safe point from PD covers whatever any store has collected by now. */
+  /**
+   * Makes the limit unknown until the next safe point from PD, which covers whatever any store has
+   * collected by now.
+   */
   @Override
   public void onForeignData() {
     foreignData.incrementAndGet();
@@ -189,7 +192,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     if (last != null && Long.compareUnsigned(newest, last.upTo()) < 0) {
       newest = last.upTo();
     }
-    collected = new Collected(newest, foreignBefore); // published before anything is removed at it
+    collected =
+        new Collected(
+            newest,
+            foreignBefore); // Must be published before anything is removed at this safe point.
     parts.filter().setSafePoints(safePoints);
     if (!inRound) {
       beginRound(safePoints);

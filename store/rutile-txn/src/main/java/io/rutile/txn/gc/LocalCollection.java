@@ -33,15 +33,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Collects transactional garbage in every region that has a peer on this store, leader or not.
- * Nothing is replicated ({@link LocalRemover} says why); {@link SurveySchedule} picks the regions.
+ * Nothing is replicated (see {@link LocalRemover}); {@link SurveySchedule} picks the regions.
  *
- * <p>With the compaction filter, a region is surveyed ({@link VersionSurvey}). If it has enough
- * garbage, the worker deletes what the filter cannot drop, compacts the write CF for the rest, and
- * compacts the default CF to free the space of the deleted values. Smaller amounts wait for the
- * engine's own compactions. Without the filter, a region is swept ({@link VersionSweep}) and all
- * its garbage deleted; the default CF is then compacted by the same rule. The compactions of
- * several regions are gathered in a {@link CompactionPlan}, and run by the {@link
- * CompactionScheduler}.
+ * <p>With the compaction filter, a region is surveyed: a {@link VersionSurvey} counts its garbage
+ * without deleting any. If there is enough, the worker deletes what the filter cannot drop,
+ * compacts the write CF for the rest, and compacts the default CF to free the space of the deleted
+ * values. Smaller amounts wait for the engine's own compactions. Without the filter, a {@link
+ * VersionSweep} deletes all of a region's garbage; the default CF is then compacted by the same
+ * rule. The compactions of several regions are gathered in a {@link CompactionPlan}, and run by the
+ * {@link CompactionScheduler}.
  *
  * <p>Threads: the worker owns all state, and scans several regions at a time on the {@link
  * GcThreads}.
@@ -50,7 +50,10 @@ final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
   private static final int MAX_BATCH_SCANNED = Threshold.of(100_000);
 
-  /** The first compaction of a pass drains L0, so passes are rare and take many ranges. */
+  /**
+   * The interval between passes that reclaim deleted space. The first compaction of a pass drains
+   * L0, so passes are rare and cover many ranges.
+   */
   private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final int RECLAIM_RANGES = 256;
@@ -160,7 +163,10 @@ final class LocalCollection {
     guarded(step, e -> LOG.warn("failed to look for deleted data, will retry", e), done).run();
   }
 
-  /** Runs {@code step}, and {@code giveUp} if it fails or GC has stopped by then. */
+  /**
+   * Returns a task that runs {@code step}, or {@code giveUp} if the step fails or GC has stopped by
+   * then.
+   */
   private Runnable guarded(Runnable step, Consumer<RuntimeException> log, Runnable giveUp) {
     return () -> {
       try {
@@ -187,7 +193,9 @@ final class LocalCollection {
   }
 
   /**
-   * @param due regions that have not been scanned yet
+   * The state of one GC round.
+   *
+   * @param due the regions that have not been scanned yet
    * @param surveys whether the compaction filter is on
    */
   private record Round(Deque<History> due, SafePoints safePoints, boolean surveys, Runnable done) {}
@@ -203,7 +211,7 @@ final class LocalCollection {
     private int pending;
     private int scanning;
 
-    /** Records the results that hold only after the compactions. */
+    /** Actions that record the scan results, which are valid only after the compactions. */
     private final List<Runnable> afterCompactions = new ArrayList<>();
 
     Batch(Round round) {
@@ -290,7 +298,9 @@ final class LocalCollection {
     }
   }
 
-  /** One region's share of a round. A task that does not finish is due again in the next one. */
+  /**
+   * Collects one region. If the task does not finish, the region is due again in the next round.
+   */
   private final class Task {
     private final History history;
     private final LocalRegion region;
@@ -320,7 +330,7 @@ final class LocalCollection {
       then(0, counts == null ? () -> sweep(start) : () -> survey(counts, start));
     }
 
-    /** Queues the next step, behind the write limit for the bytes just written. */
+    /** Queues the next step, delayed by the write limit for the bytes just written. */
     private void then(long writtenBytes, Runnable step) {
       remover.afterWriting(writtenBytes, guarded(step, this::logFailure, batch::onScanEnded));
     }
@@ -405,8 +415,8 @@ final class LocalCollection {
     }
 
     /**
-     * A sweep skips the remaining versions of the keys that it collects, so its prediction is
-     * incomplete if it deleted anything.
+     * Returns the result of a sweep. A sweep skips the remaining versions of the keys that it
+     * collects, so its {@code dueAt} is unreliable if it deleted anything.
      */
     private Mark sweepMark() {
       return new Mark(false, safePoint, wrote ? -1 : region.dataIndex(), 0, dueAt, 0);
@@ -452,7 +462,10 @@ final class LocalCollection {
             history.deletedValues / (double) (history.deletedValues + history.liveValues);
         batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
       }
-      long freedValues = history.deletedValues; // others are deleted during the compaction
+      long freedValues =
+          history
+              .deletedValues; // Captured now, because more values may be deleted during the
+                              // compaction.
       Runnable record =
           () -> {
             Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;

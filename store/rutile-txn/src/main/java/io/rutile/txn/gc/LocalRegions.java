@@ -10,9 +10,11 @@ public interface LocalRegions {
   List<LocalRegion> all();
 
   /**
-   * @param start encoded start key
-   * @param end encoded end key, empty for unbounded
-   * @param dataIndex the version of its replicated data
+   * A region with a peer on this store.
+   *
+   * @param start the encoded start key
+   * @param end the encoded end key; empty for unbounded
+   * @param dataIndex the version of the region's replicated data
    */
   record LocalRegion(long id, byte[] start, byte[] end, long dataIndex, TimeSlot slot) {
     /** A region without other replicas. */
@@ -34,7 +36,7 @@ public interface LocalRegions {
     }
   }
 
-  /** This store's compaction time slot, out of one for each of a region's replicas. */
+  /** This store's compaction time slot. A region has one slot for each replica. */
   record TimeSlot(int index, int count) {
     static final TimeSlot ALWAYS = new TimeSlot(0, 1);
   }

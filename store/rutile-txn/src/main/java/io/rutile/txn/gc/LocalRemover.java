@@ -29,7 +29,7 @@ import java.util.function.Function;
  * <p>Thread-safe. Removals may overlap, since what is garbage in one snapshot stays garbage.
  */
 public final class LocalRemover {
-  /** The outcome of a decision: keys to delete, as they are on disk. */
+  /** The keys to delete, in their on-disk form. */
   public interface Removal {
     List<Modify> modifies();
   }
@@ -51,7 +51,9 @@ public final class LocalRemover {
     return new LocalRemover(engine, threads::onWorker, limiter, timers);
   }
 
-  /** Decides on a snapshot what to delete, and deletes it. Blocks on the disk. */
+  /**
+   * Runs {@code decision} on a snapshot, and deletes the keys that it returns. Blocks on the disk.
+   */
   public <R extends Removal> R remove(Function<EngineSnapshot, R> decision) {
     AtomicReference<R> decided = new AtomicReference<>();
     engine.betweenIngestions(() -> {
@@ -79,7 +81,7 @@ public final class LocalRemover {
     }
   }
 
-  /** Runs {@code next} on the worker once the write limit has allowed for {@code bytes}. */
+  /** Runs {@code next} on the worker once the write rate limit has admitted {@code bytes}. */
   public void afterWriting(long bytes, Runnable next) {
     after(bytes == 0 ? 0 : limiter.reserveOnCredit(bytes), next);
   }

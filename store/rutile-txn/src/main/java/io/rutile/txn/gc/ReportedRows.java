@@ -37,7 +37,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
 
   static final long MAX_QUEUED_BYTES = 16 << 20;
 
-  /** Heap that a queued key takes besides its bytes. */
+  /** The heap overhead of a queued key. */
   private static final int KEY_OVERHEAD = 24;
 
   private record Report(List<byte[]> rows, SafePoints safePoints) {
@@ -47,7 +47,9 @@ final class ReportedRows implements VersionFilter.Leftovers {
   }
 
   /**
-   * @param concurrency how many reports are collected at a time
+   * The components that process reports.
+   *
+   * @param concurrency the number of reports that are collected at a time
    */
   record Runner(LocalRemover remover, GcThreads threads, IntSupplier concurrency) {}
 
@@ -62,7 +64,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
   private int collectors;
   private NavigableSet<byte[]> regionStarts = new TreeSet<>(Bytes.ORDER);
 
-  /** By the start of their region. */
+  /** The key ranges of the missed rows, by region start key. */
   private final Map<byte[], KeyRange> missed = new TreeMap<>(Bytes.ORDER);
 
   /**
@@ -91,7 +93,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
     }
   }
 
-  /** Returns whether the caller has to start a collector. */
+  /** Queues a report, and returns whether the caller has to start a collector. */
   private synchronized boolean enqueue(Report report) {
     long bytes = report.bytes();
     if (queuedBytes + bytes > maxQueuedBytes) {
@@ -187,7 +189,10 @@ final class ReportedRows implements VersionFilter.Leftovers {
         rest.isEmpty() ? this::collectNext : () -> collect(new Report(rest, report.safePoints())));
   }
 
-  /** Stops at the row that fills the batch, since a row may have any number of versions. */
+  /**
+   * Computes the deletions for a report. Stops at the row that fills the batch, since a row may
+   * have any number of versions.
+   */
   private static GarbageSweep.Batch decide(EngineReader snapshot, Report report) {
     TxnChanges changes = new TxnChanges();
     long scanned = 0;

@@ -26,11 +26,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class RetentionGuard {
-  /** In the raft CF, so that the setting is known after a restart without PD. */
+  /**
+   * The key under which the setting is saved in the raft CF, so that it is known after a restart
+   * without PD.
+   */
   private static final byte[] RETENTION_KEY = {0x01, 0x7d};
 
   /**
-   * @param snapshots the number of Raft snapshots that had arrived when PD was asked
+   * The latest safe points from PD.
+   *
+   * @param snapshots the number of Raft snapshots that had arrived when they were requested
    */
   private record Known(SafePoints safePoints, int snapshots) {}
 
@@ -46,7 +51,7 @@ public final class RetentionGuard {
     this.engine = engine;
     this.clock = clock;
     byte[] stored = engine.get(Cf.RAFT, RETENTION_KEY);
-    // An older data directory may have the scrub's longer record under this key.
+    // In an older data directory, this key may hold the scrubber's state, which is longer.
     this.saved =
         Duration.ofMillis(
             stored != null && stored.length == Long.BYTES ? Numbers.getLong(stored, 0) : 0);
@@ -87,7 +92,7 @@ public final class RetentionGuard {
     snapshots.incrementAndGet();
   }
 
-  /** Whether {@link #check} can refuse anything. */
+  /** Whether retention is enabled; otherwise {@link #check} rejects nothing. */
   public boolean isOn() {
     return !known.safePoints().retention().isZero();
   }

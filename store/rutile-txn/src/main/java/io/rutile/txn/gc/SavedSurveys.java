@@ -20,7 +20,10 @@ import java.util.function.Consumer;
  * worker.
  */
 final class SavedSurveys {
-  /** Followed by the region ID. TiKV and earlier releases use no key that starts like this. */
+  /**
+   * The key prefix, which the region ID follows. TiKV and earlier releases use no key with this
+   * prefix.
+   */
   private static final byte[] PREFIX = {0x01, 0x7e};
 
   private static final int VALUE_BYTES = 5 * Long.BYTES;
@@ -31,7 +34,7 @@ final class SavedSurveys {
     this.engine = engine;
   }
 
-  /** By region ID. */
+  /** Loads the saved results, keyed by region ID. */
   Map<Long, Mark> load() {
     Map<Long, Mark> marks = new HashMap<>();
     try (EngineIterator saved =

@@ -43,7 +43,7 @@ final class SurveySchedule {
   /** Elections and log truncation alone may account for this many entries. */
   private static final int IDLE_ENTRIES = 16;
 
-  /** What opening a survey costs, in records. */
+  /** The fixed cost of a survey, expressed in records. */
   private static final long SURVEY_OVERHEAD = 100;
 
   /**
@@ -63,7 +63,10 @@ final class SurveySchedule {
   static final class History {
     private LocalRegion region;
 
-    /** Null while the region has to be scanned whatever the safe point is. */
+    /**
+     * The result of the last scan, or null if the region must be scanned regardless of the safe
+     * point.
+     */
     @Nullable Mark mark;
 
     /** Whether rows that a compaction reported here are still uncollected. */
@@ -75,7 +78,10 @@ final class SurveySchedule {
     /** Values that GC deleted since the default CF was last compacted here. */
     long deletedValues;
 
-    /** From the last survey: values still in use, and the size of an obsolete one. */
+    /**
+     * The number of values still in use and the mean size of an obsolete value, from the last
+     * survey.
+     */
     long liveValues;
 
     long meanValueBytes;
@@ -88,7 +94,10 @@ final class SurveySchedule {
       return region;
     }
 
-    /** In rough bytes: the values that await a compaction, and one version per applied entry. */
+    /**
+     * Estimates the garbage in bytes: the values that await a compaction, plus one version per
+     * applied entry.
+     */
     long expectedGarbage() {
       long entries = region.dataIndex() - (mark == null ? 0 : mark.index());
       return deletedValues * meanValueBytes + entries * Math.max(meanValueBytes, VERSION_BYTES);
@@ -121,7 +130,7 @@ final class SurveySchedule {
         Cf.WRITE, KeyCodec.dataKey(region.start()), KeyCodec.dataEndKey(region.end()));
   }
 
-  /** Notes the result of a finished scan. */
+  /** Records the result of a finished scan. */
   void onScanned(History history, Mark mark) {
     history.mark = mark;
     history.missedRows = false;
@@ -139,8 +148,8 @@ final class SurveySchedule {
   }
 
   /**
-   * Returns false if a range has changed. Unchanged regions keep their objects, to reduce
-   * allocation.
+   * Updates the data indexes in place, to reduce allocation. Returns false if a region's range has
+   * changed, or a region was added or removed.
    */
   private boolean tryRefresh(List<LocalRegion> regions) {
     for (LocalRegion region : regions) {
@@ -192,7 +201,10 @@ final class SurveySchedule {
     return byStart.navigableKeySet();
   }
 
-  /** GC deleted the value under this on-disk key; only a compaction will free its space. */
+  /**
+   * Records that GC deleted the value under this on-disk key. Only a compaction will free its
+   * space.
+   */
   void onValueDeleted(byte[] key) {
     Map.Entry<byte[], History> region = byStart.floorEntry(key);
     if (region != null) {

@@ -38,20 +38,23 @@ import org.jspecify.annotations.Nullable;
  * thread. They read the engine, but never wait for the worker.
  */
 public final class VersionFilter implements CompactionFilter {
-  /** Records after which a compaction releases its view of the engine, which pins memtables. */
+  /** The number of records after which a compaction closes its iterator, which pins memtables. */
   private static final int VIEW_RECORDS = Threshold.of(1 << 18);
 
   /** The maximum number of rows per report. */
   private static final int REPORT_MAX = Threshold.of(512);
 
-  /** After the data prefix, an encoded key consists of groups of eight bytes and a marker. */
+  /**
+   * The length of a memcomparable group: eight bytes and a marker. After the data prefix, an
+   * encoded key consists of such groups.
+   */
   private static final int GROUP = 9;
 
-  /** Receives the rows that a compaction cannot finish. Must not block. */
+  /** Receives the rows whose garbage a compaction cannot drop completely. Must not block. */
   @FunctionalInterface
   interface Leftovers {
     /**
-     * @param rows on-disk keys without timestamp, ascending, at least one
+     * @param rows one or more on-disk keys without timestamps, in ascending order
      */
     void report(List<byte[]> rows, SafePoints inForce);
   }
@@ -62,7 +65,9 @@ public final class VersionFilter implements CompactionFilter {
   private volatile Leftovers leftovers = (rows, inForce) -> {};
   private volatile @Nullable GcMetrics metrics;
 
-  /** Enables collection. Rows that a compaction cannot finish go to {@code sink}. */
+  /**
+   * Enables the filter. Rows whose garbage a compaction cannot drop completely go to {@code sink}.
+   */
   void bind(EngineReader compacted, Leftovers sink, GcMetrics counts) {
     engine = compacted;
     leftovers = sink;
@@ -120,12 +125,15 @@ public final class VersionFilter implements CompactionFilter {
     private long seen;
     private byte[] current = Bytes.EMPTY;
 
-    /** The row's newest Put or Delete at or below the safe point, unless it is known deleted. */
+    /**
+     * The row's newest Put or Delete at or below the safe point, unless that record is known to be
+     * deleted.
+     */
     private byte @Nullable [] newestKey;
 
     private byte[] newestValue = Bytes.EMPTY;
 
-    /** Whether that record is confirmed, and so hides the rest of the row. */
+    /** Whether that record is confirmed to be live, and so hides the rest of the row. */
     private boolean hidden;
 
     private long dropped;

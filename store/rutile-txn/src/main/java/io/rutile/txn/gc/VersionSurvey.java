@@ -28,15 +28,18 @@ final class VersionSurvey {
   private long values;
   private long garbageValues;
 
-  // Values that are garbage now or will be, and the samples taken of them.
+  // The number of values that are garbage now or will be, and the samples taken of them.
   private long supersededValues;
   private long samples;
   private long sampledBytes;
 
-  /** Records that will be garbage, by the bit length of how far that is above the safe point. */
+  /**
+   * A histogram of the records that become garbage later, indexed by the bit length of the distance
+   * from the safe point.
+   */
   private final long[] later = new long[Long.SIZE + 1];
 
-  /** The subset of those with a value in the default CF. */
+  /** The same histogram, for only those records that have a value in the default CF. */
   private final long[] laterValues = new long[Long.SIZE + 1];
 
   // State of the current row: its last Put or Delete above the safe point, and whether one at or
@@ -105,7 +108,7 @@ final class VersionSurvey {
     }
   }
 
-  /** The current record becomes garbage at this safe point; 0 for never. */
+  /** Counts the current record as becoming garbage at the given safe point; 0 means never. */
   private void due(long timestamp) {
     if (timestamp != 0) {
       int bits = Long.SIZE - Long.numberOfLeadingZeros(timestamp - safePoint);
@@ -149,10 +152,10 @@ final class VersionSurvey {
   }
 
   /**
-   * A safe point below which the garbage stays under the thresholds, barring new writes; {@link
-   * TimeStamp#MAX} if it always will.
+   * Returns a safe point below which the garbage stays under the thresholds, barring new writes;
+   * {@link TimeStamp#MAX} if it always will.
    *
-   * @param collected whether the present garbage has been removed since the survey
+   * @param collected whether the current garbage has been removed since the survey
    */
   long worthAt(GcSettings.CompactAt enough, boolean collected) {
     long total = collected ? records - garbage : records;

@@ -26,9 +26,9 @@ final class VersionSweep {
   private VersionSweep() {}
 
   /**
-   * One batch of the keys in [from, end).
+   * Collects one batch of the keys in [from, end).
    *
-   * @throws io.rutile.base.error.CorruptionException when a record cannot be read
+   * @throws io.rutile.base.error.CorruptionException if a record cannot be read
    */
   static GarbageSweep.Batch next(
       EngineReader reader, byte[] from, byte[] end, GarbageSweep.Params params) {

@@ -15,15 +15,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the CPU time of background work. Time is charged after it was used, and steps queue while
- * there is a debt. Each step prepays an estimate, so that a queue is not released all at once.
+ * Limits the CPU time of background work with a token bucket. Time is charged after it is used, and
+ * steps queue while the balance is negative. Each step prepays an estimate, so that a queue is not
+ * released all at once.
  *
- * <p>Two limits apply. TiKV's covers the background jobs of resource groups: it falls to one core
- * while the store uses 60 to 70% of the machine, and recovers by a tenth at a time. The {@linkplain
- * #pace pace} is set while foreground requests are slow, and also covers long reads, GC and
- * backups.
+ * <p>Two limits apply. TiKV's limit covers the background jobs of resource groups: it falls to one
+ * core while the store uses 60 to 70% of the machine, and recovers by a tenth at a time. The
+ * {@linkplain #pace pacing limit} is set while foreground requests are slow, and also covers long
+ * reads, GC and backups.
  *
- * <p>Time is elapsed time, so a step also pays for disk waits. Thread-safe.
+ * <p>Elapsed time is charged, so a step also pays for disk waits. Thread-safe.
  */
 public final class BackgroundQuota {
   private static final int WAITING_MAX = 10_000;
@@ -53,10 +54,13 @@ public final class BackgroundQuota {
   private final double cores;
   private final CompatCounter.Child consumed;
 
-  /** In cores; 0 for none. */
+  /** The pacing limit in cores; 0 for none. */
   private volatile double pace;
 
-  /** Guarded by {@code this}, like all below. The two queues alternate, so neither starves. */
+  /**
+   * Guarded by {@code this}, like the fields below. The two queues are served alternately, so that
+   * neither starves.
+   */
   private final Queue<Runnable> requests = new ArrayDeque<>();
 
   private final Queue<Runnable> jobs = new ArrayDeque<>();
@@ -94,12 +98,12 @@ public final class BackgroundQuota {
         .callback(() -> rate() * PERCENT);
   }
 
-  /** The cores that may be used. */
+  /** Returns the current limit in cores. */
   synchronized double rate() {
     return isPaced() ? Math.min(rate, pace) : rate;
   }
 
-  /** Limits background work to this many cores; 0 lifts the pace. */
+  /** Sets the pacing limit in cores; 0 removes it. */
   public synchronized void pace(double cores) {
     fill();
     pace = cores;
@@ -133,14 +137,14 @@ public final class BackgroundQuota {
     }
   }
 
-  /** Runs a request's step now or later; false if too many are waiting. */
+  /** Runs a request's step now or queues it. Returns false if the queue is full. */
   public boolean admit(Runnable step) {
     return admit(requests, step);
   }
 
   /**
-   * An executor that runs the steps of one of the store's own jobs on a pool, throttled while a
-   * pace is set.
+   * Returns an executor that runs the steps of one of the store's own jobs on a pool, throttled
+   * while a pacing limit is set.
    */
   public Executor pacing(TaskPool pool) {
     return step -> {

@@ -5,12 +5,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The latches that one command needs, and how many of them it has. Made once for each run of a
- * command. A latch is a {@code long}: its slot in the high half and its tag in the low half.
+ * The latches that one command needs, and how many of them it has acquired. Created for each run of
+ * a command. A latch is a {@code long}: its slot in the high half and its tag in the low half.
  *
  * <p>Threads: while the command waits, the thread that releases the latch it waits for continues
- * acquiring on its behalf. The hold passes between threads through the latch's queue, so its fields
- * need no protection of their own.
+ * acquiring on its behalf. This object passes between threads through the latch's queue, so its
+ * fields need no protection of their own.
  */
 public final class LatchHold {
   private final long[] latches;
@@ -42,7 +42,7 @@ public final class LatchHold {
     return (int) (latch >>> Integer.SIZE);
   }
 
-  /** Distinguishes the keys of one slot. Always odd. */
+  /** Returns the tag, which distinguishes the keys of one slot and is always odd. */
   static int tagOf(long latch) {
     return (int) latch;
   }

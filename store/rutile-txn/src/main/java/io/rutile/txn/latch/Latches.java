@@ -30,7 +30,7 @@ public final class Latches {
   /** Bound on the number of slots. */
   public static final int MAX_SLOTS = 1 << 24;
 
-  // Even, so they differ from every tag.
+  // The special slot values are even, so they differ from every tag.
   private static final int FREE = 0;
   private static final int CONTENDED = 2;
 
@@ -130,7 +130,10 @@ public final class Latches {
     return attempt[0];
   }
 
-  /** The map entry for the slot's only holder; null if that has released it meanwhile. */
+  /**
+   * Marks a slot as contended, and returns a map entry with its current holder. Returns null if the
+   * holder has released the slot meanwhile.
+   */
   private @Nullable Map<Integer, ArrayDeque<LatchHold>> markContended(int slot) {
     int holder = slots.get(slot);
     if (holder == FREE || !slots.compareAndSet(slot, holder, CONTENDED)) {

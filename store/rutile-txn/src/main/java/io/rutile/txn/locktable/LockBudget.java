@@ -39,7 +39,10 @@ final class LockBudget {
     return storeLimitBytes > 0;
   }
 
-  /** Returns false, having taken nothing, if the region or the store would exceed its limit. */
+  /**
+   * Reserves memory. Returns false, reserving nothing, if the region or the store would exceed its
+   * limit.
+   */
   boolean reserve(long regionBytes, long growth) {
     if (usedBytes.addAndGet(growth) > storeLimitBytes || regionBytes + growth > regionLimitBytes) {
       release(growth);

@@ -147,7 +147,10 @@ public final class LockTable {
     return groups;
   }
 
-  /** Stops accepting locks and runs {@code replicate}, both only once. Returns its stage. */
+  /**
+   * On the first call, stops accepting locks and runs {@code replicate}. Returns the stage of that
+   * replication.
+   */
   synchronized CompletionStage<?> handOver(Supplier<CompletionStage<?>> replicate) {
     if (handOver == null) {
       closed = true;
@@ -156,7 +159,7 @@ public final class LockTable {
     return handOver;
   }
 
-  /** Drops all locks and takes no more. Returns whether the table was open. */
+  /** Drops all locks and stops accepting new ones. Returns whether the table was open. */
   synchronized boolean discard() {
     boolean open = !closed;
     closed = true;

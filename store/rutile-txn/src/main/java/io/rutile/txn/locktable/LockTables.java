@@ -24,7 +24,7 @@ public final class LockTables {
   private final Timers timers;
   private final LockBudget budget;
 
-  /** For commands that may neither see nor keep locks in memory. */
+  /** A closed, empty table, for commands that must neither read nor keep locks in memory. */
   private final LockTable none;
 
   public LockTables(Timers timers, MetricRegistry metrics) {
@@ -34,7 +34,9 @@ public final class LockTables {
     none.discard();
   }
 
-  /** Applies to new locks. With a store limit of 0, all of them are replicated. */
+  /**
+   * Sets the memory limits for new locks. With a store limit of 0, all new locks are replicated.
+   */
   public void setLimits(long regionBytes, long storeBytes) {
     budget.setLimits(regionBytes, storeBytes);
   }

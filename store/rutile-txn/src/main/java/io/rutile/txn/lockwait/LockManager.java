@@ -43,7 +43,7 @@ import java.util.function.Function;
  * lock itself; if it fails to, the next waiter is woken.
  *
  * <p>A wait is reported to the deadlock detector when it begins. Most waiters leave soon after
- * their key changes hands, so the remaining ones are reported again only once the new holder has
+ * their key gets a new holder, so the remaining ones are reported again only once that holder has
  * kept the key for a while. Otherwise, a key that passes quickly through a long queue would cause a
  * quadratic number of reports.
  *
@@ -76,7 +76,10 @@ public final class LockManager implements LockEvents {
   private volatile Duration wakeUpDelay;
   private long nextNumber;
 
-  /** Each waiter keeps its own copy of the lock, which can be far larger than its request. */
+  /**
+   * Limits the memory of the waiters' lock copies. Each waiter keeps its own copy, which can be far
+   * larger than its request.
+   */
   private final MemoryQuota awaitedLocks = new MemoryQuota(Share.PESSIMISTIC_LOCKS.bytes());
 
   public LockManager(

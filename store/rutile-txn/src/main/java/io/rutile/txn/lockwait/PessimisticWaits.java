@@ -25,8 +25,8 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
   private final long deadlineNanos;
 
   /**
-   * Set while the request is resumed after a release: the action to run if it ends without the
-   * lock.
+   * The action to run if a resumed request ends without the lock; null unless the request has been
+   * resumed after a release.
    */
   private volatile @Nullable Runnable notLocked;
 
@@ -135,7 +135,10 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
       }
     }
 
-    /** A request without an error holds the lock, unless lock_only_if_exists skipped its key. */
+    /**
+     * Whether the request acquired the lock. A request without an error did, unless
+     * lock_only_if_exists skipped its key.
+     */
     private boolean holdsLock(PessimisticLockResponse response) {
       return !response.hasRegionError()
           && response.getErrorsCount() == 0

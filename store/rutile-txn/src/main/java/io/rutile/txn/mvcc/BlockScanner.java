@@ -17,7 +17,7 @@ public interface BlockScanner extends AutoCloseable {
 
   /**
    * Adds rows of the range, in the scanner's direction, until the sink has {@code rows} rows or is
-   * full. False once the range has no more.
+   * full. Returns false once the range is exhausted.
    */
   boolean fill(RowSink sink, int rows);
 

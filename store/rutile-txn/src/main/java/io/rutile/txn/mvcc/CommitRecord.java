@@ -10,7 +10,10 @@ public sealed interface CommitRecord {
   /** The transaction's own record, a commit or a rollback. */
   record Single(long commitTs, Write write) implements CommitRecord {}
 
-  /** Its rollback, flagged on the record that another transaction committed at its start_ts. */
+  /**
+   * The transaction's rollback, flagged on the record that another transaction committed at its
+   * start_ts.
+   */
   record OverlappedRollback() implements CommitRecord {}
 
   /**

@@ -14,7 +14,7 @@ final class Cursor implements AutoCloseable {
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = Threshold.of(8);
 
-  /** The most consecutive keys to seek without first trying steps. */
+  /** The maximum number of consecutive keys to seek without first trying steps. */
   private static final int UNTRIED_MAX = Threshold.of(16);
 
   private final PrefixCursor entries;
@@ -25,8 +25,8 @@ final class Cursor implements AutoCloseable {
   private byte @Nullable [] value;
 
   /**
-   * How many more keys to seek directly without trying steps, and the value to use after the next
-   * failed try.
+   * The number of further keys to seek directly without trying steps, and that number after the
+   * next failed attempt.
    */
   private int untried;
 
@@ -72,7 +72,8 @@ final class Cursor implements AutoCloseable {
 
   /**
    * Like {@link #nearSeekVersion}, for the next key of a batch. The rows of an index lookup are
-   * often all far apart, so each failed try makes more of the following keys seek directly.
+   * often all far apart, so each failed attempt to step makes more of the following keys seek
+   * directly.
    */
   void seekFurtherVersion(byte[] target) {
     long stepsBefore = statistics.next;
@@ -108,8 +109,8 @@ final class Cursor implements AutoCloseable {
   }
 
   /**
-   * RawKV can put keys of any length into the write CF. A key of another length ends the key's
-   * versions.
+   * Updates the cursor's state after a move. RawKV can put keys of any length into the write CF, so
+   * a key of another length ends the versions.
    */
   private void moved(boolean hasEntry) {
     value = null;

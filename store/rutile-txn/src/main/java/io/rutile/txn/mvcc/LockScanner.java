@@ -17,7 +17,10 @@ import java.util.function.Predicate;
 public final class LockScanner {
   private static final int BATCH_LOCKS = Threshold.of(256);
 
-  /** A lock may carry a large primary key, or the secondaries of an async commit. */
+  /**
+   * The size limit of a batch. It is needed because a lock may carry a large primary key, or the
+   * secondaries of an async commit.
+   */
   private static final int BATCH_BYTES = Threshold.of(1 << 20);
 
   /** Receives the locks of a scan. */

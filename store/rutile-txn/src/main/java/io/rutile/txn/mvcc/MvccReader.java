@@ -51,7 +51,8 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * @param keys how many keys the command has; a large command tries stepping from the start
+   * @param keys the number of keys in the command; a large command tries stepping from the first
+   *     key on
    */
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics, int keys) {
     this.nextTry = keys > FILTERED_KEYS ? 1 : FILTERED_KEYS;

@@ -100,9 +100,9 @@ public final class PointGetter implements AutoCloseable {
   }
 
   /**
-   * A single get seeks to the key's newest version first, and to the read timestamp only if that
-   * version is too new. The newest version is nearly always the visible one, and is then known to
-   * be cacheable.
+   * Positions a cursor for the key. A single get seeks to the key's newest version first, and to
+   * the read timestamp only if that version is too new. The newest version is nearly always the
+   * visible one, and is then known to be cacheable.
    */
   private Cursor position(byte[] encodedKey) {
     long from = spec.refusesNewerVersions() ? TimeStamp.MAX : spec.readTs();
@@ -142,7 +142,8 @@ public final class PointGetter implements AutoCloseable {
   }
 
   /**
-   * A borrowed cursor is unbounded, so the lock lookup must have checked that the key is in range.
+   * Whether the snapshot's reusable cursor may be used. That cursor is unbounded, so the lock
+   * lookup must have checked that the key is in range.
    */
   private boolean mayBorrow() {
     return spec.checksLocks() && spec.fillCache();

@@ -146,7 +146,10 @@ public final class RowBlock implements RowSink {
     end(key.length, value.length, timestamp);
   }
 
-  /** Adds another block's row. Not counted in {@link #storedBytes}: nothing is read. */
+  /**
+   * Copies a row from another block. It is not counted in {@link #storedBytes}, since nothing is
+   * read from the engine.
+   */
   public void add(RowBlock from, int row) {
     int keyLength = from.keyEnd(row) - from.keyStart(row);
     int valueLength = from.valueEnd(row) - from.valueStart(row);
@@ -182,7 +185,8 @@ public final class RowBlock implements RowSink {
   }
 
   private byte[] room(byte[] array, int used, int length) {
-    // Most scans read their rows in place and never use their block, so it starts without room.
+    // Most scans read their rows in place and never use their block, so the arrays are allocated on
+    // first use.
     long first = Math.min((long) FIRST_ROWS * length, FIRST_BYTES_MAX);
     return memory.ensureCapacity(
         array, array.length == 0 ? Math.max(length, first) : (long) used + length);

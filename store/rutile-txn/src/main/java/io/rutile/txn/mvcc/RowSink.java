@@ -7,7 +7,7 @@ package io.rutile.txn.mvcc;
 public interface RowSink {
   int size();
 
-  /** Whether it holds so many bytes that it should be drained first. */
+  /** Whether the sink holds so many bytes that it should be drained before more rows are added. */
   boolean isFull();
 
   /** Adds rows. Their addresses are valid only during the call. */

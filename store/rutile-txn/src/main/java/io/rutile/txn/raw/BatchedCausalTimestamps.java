@@ -36,7 +36,8 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   private boolean fetching;
 
   /**
-   * @param oracle requests that many consecutive timestamps, and returns the last
+   * @param oracle requests the given number of consecutive timestamps from the TSO, and returns the
+   *     last
    */
   public BatchedCausalTimestamps(IntFunction<CompletionStage<Long>> oracle, Clock clock) {
     this.oracle = oracle;

@@ -24,7 +24,10 @@ final class CausalFence {
   private final CausalTimestamps timestamps;
   private final Map<Long, Leadership> leadershipByRegion = new ConcurrentHashMap<>();
 
-  /** The number of writes in flight, by the floor when they began. Guarded by this. */
+  /**
+   * The number of writes in flight, keyed by the value of {@code floor} when they began. Guarded by
+   * this.
+   */
   private final TreeMap<Long, Integer> open = new TreeMap<>();
 
   /** All timestamps requested from now on are above this. Guarded by this. */
@@ -72,9 +75,10 @@ final class CausalFence {
   }
 
   /**
-   * A timestamp at or below which no version can still be written, at most {@code wanted}.
+   * Returns a resolved ts of at most {@code wanted}: no version can still be written at or below
+   * it.
    *
-   * @param wanted must not be ahead of the TSO
+   * @param wanted the target timestamp, which must not be ahead of the TSO
    */
   synchronized long resolve(long wanted) {
     if (wanted > floor) {

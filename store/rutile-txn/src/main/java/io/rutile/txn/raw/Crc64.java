@@ -5,8 +5,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * CRC-64/XZ: the reflected ECMA-182 polynomial, all ones in and out. Eight bytes a step through
- * eight tables.
+ * CRC-64/XZ: the reflected ECMA-182 polynomial, with all ones as the initial value and final XOR.
+ * Uses slicing-by-8.
  */
 public final class Crc64 {
   private static final long POLYNOMIAL = 0xC96C5795D7870F42L;

@@ -2,7 +2,10 @@ package io.rutile.txn.raw;
 
 import io.rutile.proto.kvrpcpb.RawChecksumResponse;
 
-/** XOR of the CRC-64 of each entry's key and value, so that parts can be combined in any order. */
+/**
+ * The XOR of the CRC-64 of each entry's key and value, so that partial checksums can be combined in
+ * any order.
+ */
 final class RawChecksum {
   private final Crc64 crc = new Crc64();
   private long checksum;

@@ -51,7 +51,8 @@ public final class RawCollector implements GcJob {
     List<LedRegion> led();
 
     /**
-     * Leaves out regions with only transactional keys, which a snapshot would wake unnecessarily.
+     * Returns a view without the regions that have only transactional keys, which a snapshot would
+     * wake from hibernation unnecessarily.
      */
     default LedRegions withRawKeys() {
       return () ->
@@ -78,8 +79,9 @@ public final class RawCollector implements GcJob {
   /**
    * The result of a region's last complete sweep.
    *
-   * @param unchangedIndex the applied index at which it was accurate, -1 for none
-   * @param dueAt the same as in {@link GarbageSweep.Batch}
+   * @param unchangedIndex the applied index at which the result was accurate, or -1 for none
+   * @param dueAt the lowest safe point at which a kept version becomes garbage, as in {@link
+   *     GarbageSweep.Batch}
    */
   private record Mark(long safePoint, long unchangedIndex, long dueAt) {}
 
@@ -148,7 +150,7 @@ public final class RawCollector implements GcJob {
     run.begin(due);
   }
 
-  /** One region's part of a round. Owned by the task that runs it. */
+  /** Collects one region in a round. Owned by the task that runs it. */
   private final class RegionRun {
     private final LedRegion region;
     private final long safePoint;

@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes expired raw keys in API V2, where a cluster without TiDB has no GC safe point by default.
  * A pass runs {@link ExpiredVersionSweep}, through a {@link RawCollector}, on the regions that have
- * changed or have something due. It keeps every version from the oldest GC barrier on, which is how
- * backups and change feeds protect what they need.
+ * changed or have expired keys. It keeps every version at or above the oldest GC barrier, which is
+ * how backups and change feeds protect the versions that they need.
  *
- * <p>The pause after a pass grows with what it has read, so a small store frees space within
- * minutes, and a large one is not scanned all the time.
+ * <p>The pause after a pass grows with the number of versions that it read, so a small store frees
+ * space within minutes, and a large one is not scanned all the time.
  *
- * <p>Owned by: the GC thread.
+ * <p>Owned by the GC thread.
  */
 public final class RawExpiry implements GcJob {
   private static final Logger LOG = LoggerFactory.getLogger(RawExpiry.class);

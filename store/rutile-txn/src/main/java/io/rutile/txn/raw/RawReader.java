@@ -67,8 +67,8 @@ final class RawReader {
   }
 
   /**
-   * The values of a prefix of the keys, with null for absent ones. Reads at least one key, and
-   * usually all unless the values are large.
+   * Looks up a prefix of the keys, and returns their values, with null for absent keys. Reads at
+   * least one key, and usually all unless the values are large.
    */
   List<@Nullable RawValue> getAll(List<byte[]> userKeys) {
     List<@Nullable RawValue> values = new ArrayList<>(userKeys.size());
@@ -102,7 +102,7 @@ final class RawReader {
     }
   }
 
-  /** Up to {@code limit} pairs of [start, end) in ascending order. */
+  /** Passes up to {@code limit} entries of [start, end) to the sink, in ascending order. */
   void scanForward(byte[] start, byte[] end, long limit, boolean keyOnly, PairSink sink) {
     byte[] lower = format.encodeKey(start);
     requireSeekable(lower);
@@ -135,13 +135,18 @@ final class RawReader {
     }
   }
 
-  /** The copy is charged, because a value that is not returned counts against no memory limit. */
+  /**
+   * Copies the value, and charges the cursor for the copy, because a value that is not returned
+   * counts against no memory limit.
+   */
   private static byte[] copyValue(InPlaceCursor cursor) {
     cursor.charge(cursor.valueLength() / BYTES_PER_STEP);
     return cursor.value();
   }
 
-  /** Charges the request for one entry, and briefly releases the engine every few hundred. */
+  /**
+   * Charges the request for one entry, and briefly releases the engine every few hundred entries.
+   */
   private void pause(InPlaceCursor cursor) {
     cursor.charge(1);
     if (--untilPause == 0) {
@@ -151,7 +156,10 @@ final class RawReader {
     }
   }
 
-  /** Up to {@code limit} pairs of [end, start) in descending order; an empty start has no bound. */
+  /**
+   * Passes up to {@code limit} entries of [end, start) to the sink, in descending order. An empty
+   * start means unbounded.
+   */
   void scanReverse(byte[] start, byte[] end, long limit, boolean keyOnly, PairSink sink) {
     byte[] upper = start.length == 0 ? Bytes.EMPTY : format.encodeKey(start);
     if (upper.length > 0) {

@@ -50,7 +50,7 @@ public final class RawReads {
   private static final RawGetResponse NOT_FOUND =
       RawGetResponse.newBuilder().setNotFound(true).build();
 
-  /** The most keys of a batch that are looked up together. */
+  /** The maximum number of keys of a batch that are looked up together. */
   private static final int KEYS_AT_ONCE = Threshold.of(64);
 
   private final RawSettings settings;
@@ -205,7 +205,7 @@ public final class RawReads {
                     .rawRanges(
                         "raw_batch_scan", context.getApiVersion(), ranges, request.getReverse())),
         (snapshot, memory) -> {
-          // A client with stale region bounds may have cut its ranges wrongly. Checking after the
+          // A client with stale region bounds may have split its ranges wrongly. Checking after the
           // snapshot lets it get the epoch error first.
           RawRanges.check(ranges, request.getReverse());
           PairEncoder pairs = new PairEncoder(RawBatchScanResponse.KVS_FIELD_NUMBER, memory);
@@ -343,7 +343,8 @@ public final class RawReads {
     }
 
     /**
-     * Raw clients ignore the error of a pair, and would mistake a failed scan for a complete one.
+     * Reports an oversized request as a region error, because RawKV clients ignore the error in a
+     * KvPair and would mistake a failed scan for a complete one.
      */
     @Override
     public R refused(RutileException refusal) {

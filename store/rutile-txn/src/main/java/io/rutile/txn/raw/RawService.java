@@ -54,8 +54,8 @@ public final class RawService {
   private final RawReads reads;
 
   /**
-   * @param maxKeySize {@code storage.max-key-size} in bytes
-   * @param timestamps used with API V2 only
+   * @param maxKeySize {@code storage.max-key-size}, in bytes
+   * @param timestamps the source of causal timestamps, used only with API V2
    */
   public RawService(
       RaftKv raftKv,
@@ -73,9 +73,10 @@ public final class RawService {
   }
 
   /**
-   * A timestamp at or below which this store will write no more versions, at most {@code wanted}.
+   * Returns a resolved ts of at most {@code wanted}: this store will write no more versions at or
+   * below it.
    *
-   * @param wanted must not be ahead of the TSO
+   * @param wanted the target timestamp, which must not be ahead of the TSO
    */
   public long resolve(long wanted) {
     return timestamps.resolve(wanted);

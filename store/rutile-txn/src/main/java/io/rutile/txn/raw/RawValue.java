@@ -7,7 +7,7 @@ package io.rutile.txn.raw;
  * @param expireSeconds Unix time at which it expires, 0 for never
  */
 public record RawValue(byte[] value, long expireSeconds) {
-  /** Seconds left, 0 for no limit. */
+  /** Returns the remaining TTL in seconds, or 0 if the value does not expire. */
   long ttl(long nowSeconds) {
     return expireSeconds == 0 ? 0 : expireSeconds - nowSeconds;
   }

@@ -39,8 +39,8 @@ public final class RawVersionSweep implements GarbageSweep {
   }
 
   /**
-   * Passes {@code walk} an iterator on the region's first raw version at or after {@code from}, if
-   * there is one.
+   * Calls {@code walk} with an iterator positioned on the region's first raw version at or after
+   * {@code from}, if there is one.
    */
   static void scan(RegionSnapshot snapshot, byte[] from, Consumer<EngineIterator> walk) {
     byte[] begin = Bytes.compare(from, FIRST_RAW_KEY) < 0 ? FIRST_RAW_KEY : from;

@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the regions of an API V1TTL store that have much expired data, so that {@link TtlFilter}
- * frees the space even without new writes. It scans each local region until it has seen enough, and
- * replicates nothing. (API V2 has {@link RawExpiry} instead.)
+ * Compacts the regions of an API V1TTL store that hold a lot of expired data, so that {@link
+ * TtlFilter} frees the space even without new writes. It scans each local region until the expired
+ * data reaches the threshold or the region ends, and replicates nothing. (API V2 has {@link
+ * RawExpiry} instead.)
  *
  * <p>Threads: each step is a task of the given worker, and queues the next.
  */
@@ -37,7 +38,10 @@ public final class TtlChecker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TtlChecker.class);
   private static final int STEP_ENTRIES = Threshold.of(50_000);
 
-  /** A region is compacted when this many bytes have expired, or this share of them. */
+  /**
+   * A region is compacted when its expired data reaches this size, or the following share of its
+   * data.
+   */
   private static final long EXPIRED_BYTES = 32L << 20;
 
   private static final double EXPIRED_SHARE = 0.1;
@@ -174,7 +178,7 @@ public final class TtlChecker implements AutoCloseable {
       this.from = start;
     }
 
-    /** Returns whether there is more to scan. */
+    /** Scans one batch, and returns whether there is more to scan. */
     boolean scanSome() {
       long now = TimeUnit.MILLISECONDS.toSeconds(parts.clock().wallMillis());
       try (EngineIterator rows = parts.engine().iterator(Cf.DEFAULT, from, end, SCAN)) {
@@ -198,7 +202,10 @@ public final class TtlChecker implements AutoCloseable {
       return expiredBytes > 0 && expiredBytes >= Math.min(EXPIRED_BYTES, EXPIRED_SHARE * bytes);
     }
 
-    /** The next check is hours away, so the compaction must not be declined. */
+    /**
+     * Submits the compaction as overdue, so that it is not declined, because the next check is
+     * hours away.
+     */
     void compact(Runnable then) {
       long began = parts.clock().monotonicNanos();
       double share = expiredBytes / (double) bytes;

@@ -30,8 +30,8 @@ public final class TtlFilter implements CompactionFilter {
   }
 
   /**
-   * A value that is too short to have an expiry is corrupt. It is kept, so that reads report the
-   * corruption.
+   * Whether the value has expired. A value that is too short to have an expiry is corrupt, and is
+   * kept so that reads report the corruption.
    */
   static boolean isExpired(byte[] stored, long nowSeconds) {
     return stored.length >= Long.BYTES

@@ -7,7 +7,7 @@ import com.google.protobuf.Parser;
 
 /** A response in its wire encoding, which is decoded only on demand. */
 public record Encoded<M extends MessageLite>(ByteString bytes, Parser<M> parser) {
-  @SuppressWarnings("unchecked") // A message's parser parses that message.
+  @SuppressWarnings("unchecked") // getParserForType() returns a parser of the message's own type.
   public static <M extends MessageLite> Encoded<M> of(M message) {
     return new Encoded<>(message.toByteString(), (Parser<M>) message.getParserForType());
   }

@@ -17,16 +17,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes the pairs of a scan as protobuf, directly from the engine's memory. As messages they
- * would be seven objects each, which would cost more than reading them.
+ * Encodes the key-value pairs of a scan as protobuf, directly from the engine's memory. Building a
+ * message would allocate seven objects per pair, which would cost more than reading the pair.
  *
- * <p>The output is a list of chunks of growing size, so nothing is copied to make room. Owned by
+ * <p>The output is a list of chunks of growing size, so nothing is copied when it grows. Owned by
  * one thread.
  */
 public final class PairEncoder implements PairSink {
   private static final int FIRST_CHUNK_BYTES = Threshold.of(2 << 10);
 
-  /** Below the size that the JVM's collector treats as a huge object. */
+  /**
+   * The maximum chunk size, which is below the size that the JVM's garbage collector treats as a
+   * humongous object.
+   */
   private static final int CHUNK_BYTES_MAX = Threshold.of(2 << 10, 256 << 10);
 
   private final int field;
@@ -83,7 +86,7 @@ public final class PairEncoder implements PairSink {
     return new Encoded<>(ByteString.copyFrom(chunks), response);
   }
 
-  /** An empty field is left out. */
+  /** Returns the encoded size of a bytes field, which is omitted if it is empty. */
   private static int fieldBytes(int length) {
     return length == 0 ? 0 : 1 + computeUInt32SizeNoTag(length) + length;
   }

@@ -26,7 +26,10 @@ public interface Read<R> {
     return false;
   }
 
-  /** Runs first on the pool, and may block there. An inline read skips it. */
+  /**
+   * Waits until there is memory for the response. Runs first on the pool, and may block there. An
+   * inline read skips it.
+   */
   default void awaitRoom() {}
 
   /**

@@ -59,7 +59,7 @@ public final class ReadExecutor {
     /** The read at {@code index} failed with an internal error. */
     void broken(int index, Throwable cause);
 
-    /** No more outcomes will arrive soon, so the ones so far can be sent. */
+    /** Sends the outcomes received so far, since no more will arrive soon. */
     void settled();
   }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ReadGroup<R> {
   private static final int[] NONE = {};
 
-  /** The values of the first keys. */
+  /** The values that were looked up in advance, for a prefix of the keys. */
   private record Prefetch(Cf cf, List<byte[]> keys, byte[] @Nullable [] values) {}
 
   private final RaftKv raftKv;
@@ -79,7 +79,7 @@ final class ReadGroup<R> {
     }
   }
 
-  /** Answers all reads, or leaves them open from the first one that is abandoned. */
+  /** Runs and answers the reads. If one is abandoned, it and the reads after it stay unanswered. */
   void read(
       RequestContext request, RequestSnapshot snapshot, RequestMemory memory, boolean cacheOnly) {
     Prefetch prefetch = cacheOnly ? null : prefetch(snapshot);

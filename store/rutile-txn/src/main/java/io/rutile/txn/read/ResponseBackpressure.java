@@ -6,13 +6,13 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Delays queries while unsent responses fill half of the memory quota. Many large responses at once
- * would fill all of it, and the store would then refuse gets too.
+ * would fill all of it, and the store would then reject gets too.
  *
- * <p>It waits only while usage is falling. If clients do not read, queries continue after a short
- * wait, and skip it for a while. Thread-safe; may block.
+ * <p>A query waits only while usage is falling. If clients do not read, queries continue after a
+ * short wait, and do not wait again for a while. Thread-safe; may block.
  */
 public final class ResponseBackpressure {
-  /** Longer than a working transport needs to send something. */
+  /** How long to wait for usage to fall. A working transport sends some data within this time. */
   static final long STALL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private static final long BYPASS_NANOS = TimeUnit.SECONDS.toNanos(1);

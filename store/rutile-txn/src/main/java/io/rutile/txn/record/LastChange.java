@@ -61,9 +61,9 @@ public sealed interface LastChange {
     return versions == 0 ? UNKNOWN : NOT_EXIST;
   }
 
-  /** First encoded part. */
+  /** The timestamp of the encoded form. */
   long timestampPart();
 
-  /** Second encoded part. */
+  /** The version count of the encoded form. */
   long versionsPart();
 }

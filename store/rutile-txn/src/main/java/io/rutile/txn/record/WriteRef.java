@@ -76,8 +76,9 @@ public final class WriteRef {
   }
 
   /**
-   * Whether a reader at {@code readTs} that finds this Put or Delete as the newest may use it. It
-   * may not when a newer version, since collected, was known to lie at or below {@code readTs}.
+   * Whether a reader at {@code readTs} may use this Put or Delete if it is the newest one that the
+   * reader finds. The GC fence forbids that when a newer version at or below {@code readTs} existed
+   * and has since been collected.
    */
   public boolean isUsableAt(long readTs) {
     return !hasGcFence || gcFence == 0 || Long.compareUnsigned(gcFence, readTs) > 0;
@@ -88,12 +89,12 @@ public final class WriteRef {
     return !isUsableAt(TimeStamp.MAX);
   }
 
-  /** First part of the last-change hint, see {@link LastChange}. */
+  /** The timestamp of the last-change hint; see {@link LastChange}. */
   public long lastChangeTs() {
     return lastChangeTs;
   }
 
-  /** Second part of the last-change hint, see {@link LastChange}. */
+  /** The version count of the last-change hint; see {@link LastChange}. */
   public long lastChangeVersions() {
     return lastChangeVersions;
   }

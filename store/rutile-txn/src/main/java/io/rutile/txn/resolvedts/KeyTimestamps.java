@@ -34,7 +34,7 @@ final class KeyTimestamps {
   private long liveBytes;
   private int size;
 
-  /** Returns the timestamp that the key had before. */
+  /** Sets the key's timestamp, and returns the previous one. */
   OptionalLong put(byte[] key, long timestamp) {
     int hash = hash(key);
     int slot = find(key, hash);
@@ -57,7 +57,7 @@ final class KeyTimestamps {
     return OptionalLong.empty();
   }
 
-  /** Returns the timestamp that the key had. */
+  /** Removes the key, and returns its timestamp. */
   OptionalLong remove(byte[] key) {
     if (size == 0) {
       return OptionalLong.empty();
@@ -93,12 +93,12 @@ final class KeyTimestamps {
     return size;
   }
 
-  /** The heap that it takes beyond that of an empty map. */
+  /** The heap size of the map, beyond that of an empty one. */
   long bytes() {
     return pageBytes + (long) SLOT_BYTES * (hashes.length - MIN_SLOTS);
   }
 
-  /** Never {@link #EMPTY}. */
+  /** Returns the key's hash, which is never {@link #EMPTY}. */
   private static int hash(byte[] key) {
     return (int) BytesHash.of(key) | Integer.MIN_VALUE;
   }
@@ -168,7 +168,8 @@ final class KeyTimestamps {
   }
 
   /**
-   * Returns the position of that many unused bytes. Pages start small, since most maps stay small.
+   * Allocates {@code length} bytes and returns their position. Pages start small, since most maps
+   * stay small.
    */
   private long allocate(int length) {
     if (pages.isEmpty() || pageEnd + length > pages.getLast().length) {

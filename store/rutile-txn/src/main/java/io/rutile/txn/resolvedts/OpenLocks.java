@@ -10,31 +10,33 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The locks of a region by key and by transaction. Not thread-safe.
+ * The locks of a region, by key and by transaction. Not thread-safe.
  *
- * <p>A transaction with too many keys is <i>summarized</i>: of its additional locks, only the
- * latest is kept, as a witness that the transaction is still open. The transaction then stays
- * listed as an owner permanently. Once the witness is released, only a new scan can tell whether
- * other locks remain.
+ * <p>A transaction with too many keys is <i>summarized</i>: of its further locks, only the latest
+ * is tracked. While that <i>sentinel</i> lock is held, the transaction is known to be open. A
+ * summarized transaction is never removed from the owners, since once its sentinel is released,
+ * only a new scan can tell whether other locks remain.
  */
 final class OpenLocks {
-  /** Rough memory of an entry of {@link #keysOfOwner}. */
+  /** The approximate size of an entry of {@link #keysOfOwner}. */
   private static final long OWNER_BYTES = 64;
 
   private final KeyTimestamps owners = new KeyTimestamps();
   private final TreeMap<Long, Integer> keysOfOwner =
       new TreeMap<>((Comparator<Long>) Long::compareUnsigned);
 
-  /** The latest key of each summarized transaction. */
+  /** The sentinel key of each summarized transaction. */
   private final Map<Long, byte[]> summarized = new HashMap<>();
 
-  /** Those of these keys that are still locked, with their start_ts. */
+  /** The sentinel keys that are still locked, with their start_ts. */
   private final TreeMap<byte[], Long> witnesses = new TreeMap<>(Bytes.ORDER);
 
   private long summaryBytes;
 
   /**
-   * @param maxKeys the transaction is summarized if it already has this many keys
+   * Adds a lock.
+   *
+   * @param maxKeys the number of keys above which the transaction is summarized
    */
   void put(byte[] encodedKey, long startTs, int maxKeys) {
     Long owner = startTs;
@@ -44,7 +46,8 @@ final class OpenLocks {
       owners.put(encodedKey, startTs).ifPresent(this::forget);
       return;
     }
-    // The first witness was counted above and is never subtracted, which keeps its owner listed.
+    // The first sentinel was counted above and is never subtracted, which keeps its transaction
+    // among the owners.
     remove(encodedKey);
     if (previous != null) {
       witnesses.remove(previous, owner);
@@ -114,7 +117,7 @@ final class OpenLocks {
     return owners.size();
   }
 
-  /** Approximate memory. */
+  /** The approximate memory usage. */
   long bytes() {
     return owners.bytes() + OWNER_BYTES * keysOfOwner.size() + summaryBytes;
   }

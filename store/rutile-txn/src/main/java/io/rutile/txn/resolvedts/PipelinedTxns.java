@@ -15,7 +15,7 @@ import java.util.Map;
 public final class PipelinedTxns {
   static final int TXNS_MAX = 4096;
 
-  /** By start_ts, least recently updated first. */
+  /** The bound of each transaction by start_ts, least recently updated first. */
   private final Map<Long, Long> floors = new LinkedHashMap<>();
 
   public synchronized void update(TxnStatus status) {

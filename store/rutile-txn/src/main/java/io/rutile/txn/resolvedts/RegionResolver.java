@@ -22,27 +22,34 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the locks of one region during one leadership.
+ * Tracks the locks of one region while this store leads it in one term.
  *
  * <p>A scan loads the locks of a snapshot, then replays the newer changes that were buffered since
  * {@link #begin}. From then on, each applied change is tracked at once.
  *
- * <p>Only locks that will change a value count: pessimistic ones are prewritten before they commit,
- * and a commit of type Lock shows readers nothing. A lock bounds the resolved ts by its start_ts,
- * and that of a pipelined transaction by what {@link PipelinedTxns} knows.
+ * <p>Only locks that will change a value count: pessimistic locks are prewritten before they
+ * commit, and a commit of type Lock is invisible to readers. A lock bounds the resolved ts by its
+ * start_ts, except that a pipelined transaction's bound comes from {@link PipelinedTxns}.
  *
- * <p>Memory is charged as it grows to a quota that all regions share. Above a third of it, large
+ * <p>Memory is charged to a quota that all regions share. Above a third of the quota, large
  * transactions are {@linkplain OpenLocks summarized}. When one of those may have ended, the region
  * is scanned again, and the old locks keep bounding the resolved ts until that is done. A region
- * that exceeds the quota even so drops its locks, and resolves nothing until a later scan fits.
+ * that still exceeds the quota drops its locks, and does not advance its resolved ts until a later
+ * scan fits.
  *
  * <p>Thread-safe.
  */
 public final class RegionResolver {
-  /** With more locks than this, searching them for every range is not worth it. */
+  /**
+   * With more locks than this, all ranges get the region's resolved ts, since searching the locks
+   * for each range would cost too much.
+   */
   private static final int SEARCHED_LOCKS_MAX = 1024;
 
-  /** When memory is scarce, a transaction keeps one key per region for this much of the quota. */
+  /**
+   * When memory is scarce, the limit on a transaction's tracked keys per region is the quota
+   * divided by this.
+   */
   private static final long QUOTA_BYTES_PER_KEY = 512 << 10;
 
   /**
@@ -78,7 +85,7 @@ public final class RegionResolver {
   /** Identifies the latest scan, so that an abandoned one changes nothing. */
   private long scanNumber;
 
-  /** The lock CF holds something that is not a lock, as RawKV on API V1 allows. */
+  /** Whether the lock CF holds a record that is not a lock, which RawKV on API V1 can write. */
   private boolean unreadable;
 
   private boolean overQuota;
@@ -212,7 +219,7 @@ public final class RegionResolver {
     }
   }
 
-  /** The last entry of the snapshot in which the locks were read. */
+  /** The index of the last Raft entry in the snapshot from which the locks were read. */
   public synchronized long readIndex() {
     return readIndex;
   }
@@ -324,7 +331,7 @@ public final class RegionResolver {
         : Math.clamp(limit / QUOTA_BYTES_PER_KEY, 1, Integer.MAX_VALUE);
   }
 
-  /** A lock that will change a value; null for others. */
+  /** Decodes a lock, and returns it if it will change a value, otherwise null. */
   private static @Nullable Lock openLock(byte[] record) {
     LockRecord decoded = LockCodec.decode(record);
     return decoded instanceof Lock lock

@@ -62,8 +62,8 @@ final class AscendingRows extends NewestRows {
   }
 
   /**
-   * Takes rows as long as the newest version of each is a visible plain Put, up to the next lock.
-   * The write cursor moves to the last one, whose key then counts as handled.
+   * Reads rows in bulk, up to the next lock, as long as the newest version of each is a visible
+   * plain Put. The write cursor moves to the last of them, whose key then counts as handled.
    */
   @Override
   void addAhead(RowBuffer earlier, RowSink sink, int rows) {

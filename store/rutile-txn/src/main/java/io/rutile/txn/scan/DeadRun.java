@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  * skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
  */
 final class DeadRun {
-  /** Rows between two lookups. */
+  /** The number of rows between two lookups in {@link DeadRanges}. */
   private static final int LOOKUP_ROWS = Threshold.of(8);
 
   private final DeadRanges ranges;
   private final int minRows;
   private final long readTs;
 
-  /** Null while there is no run. */
+  /** The first key of the run, or null while there is no run. */
   private byte @Nullable [] start;
 
   private byte[] lastRow = Bytes.EMPTY;
@@ -69,7 +69,7 @@ final class DeadRun {
     return range == null ? null : range.start();
   }
 
-  /** The scan has reached its end, or a row that may have a value. */
+  /** Ends the run, when the scan reaches its end or a row that may have a value. */
   void end() {
     byte[] first = start;
     if (first == null) {

@@ -239,7 +239,10 @@ public final class DeltaScanner implements AutoCloseable {
     }
   }
 
-  /** GC may have dropped the record, so this seeks in the direction of the scan. */
+  /**
+   * Repositions a reopened cursor. GC may have dropped the record, so this seeks in the direction
+   * of the scan.
+   */
   private void resumeAt(byte[] versionedKey) {
     byte[] key = longHistory;
     if (key == null) {
@@ -269,7 +272,10 @@ public final class DeltaScanner implements AutoCloseable {
     leave(key);
   }
 
-  /** Versions are stored newest first, so a short history is collected and reversed. */
+  /**
+   * Reads the new versions of a key. They are stored newest first, so a short history is collected
+   * and reversed.
+   */
   private void readForwards(byte[] key) {
     List<Change.Commit> newestFirst = new ArrayList<>();
     for (int read = 0; isNew(key); read++, moved(records().next())) {

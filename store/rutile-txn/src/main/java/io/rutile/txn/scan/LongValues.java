@@ -108,7 +108,7 @@ final class LongValues implements AutoCloseable {
     return true;
   }
 
-  /** Takes a few steps toward the wanted key, in either direction. */
+  /** Takes a few steps toward the target key, in either direction. */
   private boolean step(InPlaceCursor at, long wanted, int wantedLength) {
     int first = OffHeap.compare(at.keyAddress(), at.keyLength(), wanted, wantedLength);
     int order = first;

@@ -48,7 +48,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = Threshold.of(8);
 
-  /** The most entries to read before briefly releasing the engine. */
+  /** The maximum number of entries to read before briefly releasing the engine. */
   private static final int ENTRIES_HELD = Threshold.of(512);
 
   final ReadSpec spec;
@@ -169,7 +169,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     return valueAddress;
   }
 
-  /** 0 for a key-only scan. */
+  /** The length of the row's value; 0 for a key-only scan. */
   public final int valueLength() {
     return valueLength;
   }
@@ -201,7 +201,10 @@ public abstract sealed class NewestRows implements AutoCloseable
     pauseAfter(1);
   }
 
-  /** Charges the request for these entries, and briefly releases the engine every few hundred. */
+  /**
+   * Charges the request for these entries, and briefly releases the engine every few hundred
+   * entries.
+   */
   final void pauseAfter(int entries) {
     writes.charge(entries);
     untilPause -= entries;

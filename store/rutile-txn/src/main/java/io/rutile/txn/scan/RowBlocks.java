@@ -90,7 +90,10 @@ public final class RowBlocks implements BlockScanner {
     return true;
   }
 
-  /** One getter serves keys in ascending order; any other key needs a new one. */
+  /**
+   * Returns a getter for the key. A getter serves keys in ascending order only, so a smaller key
+   * needs a new one.
+   */
   private PointGetter pointsFrom(byte[] encodedKey) {
     PointGetter open = points;
     if (open == null || Bytes.compare(lastPoint, encodedKey) > 0) {

@@ -7,9 +7,9 @@ import io.rutile.txn.mvcc.RowSink;
 import io.rutile.txn.mvcc.RowsInPlace;
 
 /**
- * Batches the rows of a scan that yields one at a time. A sink checks keys, matches the row layout
- * and grows its columns once per call, which costs more than copying a short row. Owned by one
- * thread.
+ * Buffers the rows of a scan that yields one row at a time, and passes them to a sink in batches.
+ * Each call to a sink checks keys, matches the row layout and grows its columns, which costs more
+ * than copying a short row. Owned by one thread.
  */
 final class RowBuffer implements AutoCloseable {
   private static final int ROWS = Threshold.of(32);
@@ -18,7 +18,7 @@ final class RowBuffer implements AutoCloseable {
   private final OffHeapBuffer copies = new OffHeapBuffer();
   private final RowsInPlace rows = new RowsInPlace();
 
-  /** The rows that the sink does not have yet. */
+  /** The number of buffered rows. */
   int size() {
     return rows.size();
   }

@@ -29,8 +29,9 @@ final class AdmissionControl {
   }
 
   /**
-   * Whether the work is admitted; if so, {@link #leave} must follow with the same bytes. Its own
-   * size does not count, or a write larger than a limit would be refused as busy forever.
+   * Tries to admit work; on success, the caller must later call {@link #leave} with the same bytes.
+   * The work's own size is not checked, or a write larger than a limit would be rejected as busy
+   * forever.
    */
   boolean enter(long bytes, boolean exempt) {
     long memory = bytes + COMMAND_OVERHEAD_BYTES;

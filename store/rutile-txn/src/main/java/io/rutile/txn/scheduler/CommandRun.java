@@ -41,11 +41,13 @@ import org.jspecify.annotations.Nullable;
  * if it is abandoned inline.
  *
  * <p>Owned by one thread at a time; each step hands it to the next. While it waits for latches, a
- * deadline or a region error may refuse it: whichever sets {@code begun} first decides. A refused
+ * deadline or a region error may reject it: whichever sets {@code begun} first decides. A rejected
  * run still gets its latches, and releases them at once.
  */
 final class CommandRun<R extends Message> {
   /**
+   * The result of processing the command.
+   *
    * @param inMemory whether the changes, if any, are in the lock table and need no proposal
    */
   private record Processed<R extends Message>(
@@ -266,7 +268,10 @@ final class CommandRun<R extends Message> {
     }
   }
 
-  /** The lock table changes after the last read, so an abandoned attempt has not touched it. */
+  /**
+   * Processes the command. The lock table is changed only after the last read, so an abandoned
+   * attempt leaves it untouched.
+   */
   private Processed<R> execute(RegionSnapshot region, boolean inline) {
     try (RequestSnapshot snapshot = RequestSnapshot.forCommand(region, inline, memory)) {
       LockTable locks = scheduler.parts().lockTables().of(context.proto(), snapshot);
@@ -324,9 +329,9 @@ final class CommandRun<R extends Message> {
   }
 
   /**
-   * RaftKv reports a region error only if the write will not be applied, or this store will not
-   * serve the region until its outcome is decided. After any other failure the outcome is unknown,
-   * so the memory locks are kept, and no reader can miss them.
+   * Handles a failed proposal. RaftKv reports a region error only if the write will not be applied,
+   * or this store will not serve the region until its outcome is decided. After any other failure
+   * the outcome is unknown, so the memory locks are kept, and no reader can miss them.
    */
   private void lost(WriteResult<R> result, Throwable failure) {
     if (failure instanceof RegionErrorException) {

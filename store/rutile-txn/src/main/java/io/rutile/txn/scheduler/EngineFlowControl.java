@@ -166,7 +166,7 @@ public final class EngineFlowControl implements FlowControl {
     if (tokens <= 0) {
       return false;
     }
-    tokens -= bytes; // one write may go into debt, so that a large one can pass
+    tokens -= bytes; // The balance may go negative, so that a large write can pass.
     return true;
   }
 

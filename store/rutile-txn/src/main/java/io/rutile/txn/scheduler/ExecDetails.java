@@ -18,7 +18,7 @@ final class ExecDetails {
   private ExecDetails() {}
 
   /** Returns the response with the details, or unchanged if it has no field for them. */
-  @SuppressWarnings("unchecked") // A message is rebuilt as the same kind of message.
+  @SuppressWarnings("unchecked") // Each branch returns the same message type that it received.
   static <R extends Message> R in(R response, ExecDetailsV2 details) {
     return (R)
         switch ((Message) response) {

@@ -11,6 +11,6 @@ import java.util.List;
 public interface LockEvents {
   void onReleased(List<ReleasedLock> released);
 
-  /** New or refreshed locks, pessimistic and prewritten ones. */
+  /** Called with new or refreshed locks, both pessimistic and prewritten. */
   void onAcquired(List<AcquiredLock> acquired);
 }

@@ -43,7 +43,7 @@ public interface Work<R extends Message> {
    */
   boolean isSystem();
 
-  /** Whether it settles or maintains a transaction's locks, and returns no values. */
+  /** Whether the work resolves or maintains a transaction's locks, and returns no values. */
   default boolean settlesLocks() {
     return false;
   }

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * <p>One instance serves one frame; owned by the thread that submits it.
  */
 final class CachedGets<Q, R> {
-  /** Responses are not reserved here, so the read pool serves the rest of a huge frame. */
+  /**
+   * The maximum number of responses. Their memory is not reserved here, so the read pool serves the
+   * rest of a huge frame.
+   */
   private static final int RESPONSES_MAX = Threshold.of(1024);
 
   private final RaftKv raftKv;
@@ -32,7 +35,10 @@ final class CachedGets<Q, R> {
   private final int[] left;
   private int leftCount;
 
-  /** The start of the unconfirmed responses, which are all for one region. */
+  /**
+   * The index of the first response whose read has not been validated yet. The responses from there
+   * on are all for one region.
+   */
   private int runStart;
 
   /**
@@ -65,7 +71,7 @@ final class CachedGets<Q, R> {
     return response != null && rows != null && rows.confirm() ? response : null;
   }
 
-  /** Answers what it can; returns the positions of the other requests. */
+  /** Serves the requests that hit the cache, and returns the positions of the others. */
   int[] run(List<Q> requests, BatchSink<R> sink) {
     RowCacheReader rows = null;
     Context last = null;

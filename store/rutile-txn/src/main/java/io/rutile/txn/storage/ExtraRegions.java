@@ -34,9 +34,10 @@ public final class ExtraRegions {
   /**
    * The result of opening a region.
    *
-   * @param snapshot closed by the caller; null if this store does not lead the region, has no valid
-   *     lease, or a lock or flashback blocks the read
-   * @param keys the range with the same result, so that its keys need not be tried one by one
+   * @param snapshot the snapshot, which the caller closes; null if this store does not lead the
+   *     region, has no valid lease, or a lock or flashback blocks the read
+   * @param keys the key range for which the result is the same, so that its keys need not be tried
+   *     one by one
    */
   public record Answer(@Nullable RegionSnapshot snapshot, KeyRange keys) {}
 

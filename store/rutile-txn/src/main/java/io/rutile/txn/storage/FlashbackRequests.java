@@ -95,7 +95,10 @@ final class FlashbackRequests {
                 : CompletableFuture.completedFuture(response));
   }
 
-  /** Reopens the region, unless it has another prepared range, whose request will do so. */
+  /**
+   * Ends the region's flashback state, unless it has another prepared range, whose request will do
+   * so.
+   */
   private CompletionStage<FlashbackToVersionResponse> reopenIfLast(
       FlashbackRewrite command, ScanLockResponse left) {
     CompletableFuture<FlashbackToVersionResponse> reply = new CompletableFuture<>();
@@ -125,7 +128,8 @@ final class FlashbackRequests {
   }
 
   /**
-   * Checks the range, and that GC has not passed the version. The caller must keep holding GC back.
+   * Returns an error response if the range is invalid or GC has passed the version, otherwise null.
+   * The caller must keep holding GC back.
    */
   private <R extends Message> @Nullable R refusal(
       Command<R> command, ByteString start, ByteString end, long version) {

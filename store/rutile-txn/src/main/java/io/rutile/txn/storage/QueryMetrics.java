@@ -88,7 +88,7 @@ final class QueryMetrics {
             "req",
             "priority");
     List.of("coprocessor_select", "coprocessor_index")
-        .forEach(this::kind); // alerts need these series from startup
+        .forEach(this::kind); // Alerts need these series to exist from startup.
   }
 
   /**

@@ -12,8 +12,7 @@ import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
 
 /**
- * Wraps a coprocessor read: records per-request metrics, which gets do not have, and waits for
- * response memory before it runs.
+ * Wraps a coprocessor read to record its metrics, and to wait for response memory before it runs.
  */
 record QueryRead<R extends Message>(
     TxnRead<R> read,

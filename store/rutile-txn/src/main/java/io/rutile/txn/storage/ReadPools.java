@@ -8,7 +8,10 @@ import io.rutile.txn.read.ReadExecutor;
  * and large scans have a pool of their own.
  */
 record ReadPools(ReadExecutor shortReads, ReadExecutor longReads) {
-  /** Above the page size of TiDB's and client-go's iterators, which is 256 rows. */
+  /**
+   * The maximum limit of a short scan. It is above the page size of TiDB's and client-go's
+   * iterators, which is 256 rows.
+   */
   private static final int SHORT_SCAN_ROWS = Threshold.of(1024);
 
   /** The executor for a scan that may return this many rows. */

@@ -65,7 +65,7 @@ public record StorageOptions(
   /** The settings and the storage API version. */
   public record Settings(
       APIVersion apiVersion, Reads reads, Writes writes, Locks locks, MaxTs maxTs) {
-    /** The defaults for a machine with {@code cores} processors. */
+    /** The defaults for a machine with {@code cores} CPUs. */
     public static Settings defaults(APIVersion apiVersion, int cores) {
       Map<String, String> threads = derived(cores);
       return new Settings(
@@ -79,7 +79,7 @@ public record StorageOptions(
     }
   }
 
-  /** The defaults that depend on the number of processors, by config key. */
+  /** The defaults that depend on the number of CPUs, by config key. */
   public static Map<String, String> derived(int cores) {
     int writers = cores >= 16 ? 8 : Math.clamp(cores / 2, 1, 4);
     return Map.of(READERS, Math.max(4, cores * 4 / 5) + "", WRITERS, writers + "");

@@ -329,7 +329,10 @@ final class TxnKvFacade implements TxnKv {
         .thenApply(waits::withWaitTime);
   }
 
-  /** Below the safe point, the records that would show a conflict or a rollback may be gone. */
+  /**
+   * Validates a write. It is rejected below the safe point, where the records that would show a
+   * conflict or a rollback may be gone.
+   */
   private @Nullable TxnError refusal(Command<?> command, long startTs, List<Mutation> mutations) {
     TxnError refusal = parts.checks().mutations(command.tag(), command.context(), mutations);
     if (refusal != null || mutations.isEmpty() || !services.retention().isOn()) {

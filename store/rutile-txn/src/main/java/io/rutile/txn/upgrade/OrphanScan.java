@@ -49,13 +49,15 @@ final class OrphanScan {
   private static final long MAX_BATCH_VALUES = 4096;
   private static final long MAX_BATCH_READ_BYTES = 4 << 20;
 
-  /** No cluster is older than TiKV itself. */
+  /** The oldest plausible timestamp: no cluster is older than TiKV itself. */
   static final long OLDEST_TIMESTAMP =
       TimeStamp.compose(Instant.parse("2015-01-01T00:00:00Z").toEpochMilli(), 0);
 
   /**
-   * @param modifies deletions of the orphans
-   * @param next the on-disk key at which the next batch starts, null at the end of the store
+   * The result of one batch.
+   *
+   * @param modifies the deletions of the orphans
+   * @param next the on-disk key at which the next batch starts, or null at the end of the store
    */
   record Batch(List<Modify> modifies, long orphanBytes, long readBytes, byte @Nullable [] next)
       implements LocalRemover.Removal {

@@ -52,7 +52,10 @@ public final class OrphanSweep {
   /** How much is read between two checkpoints, each of which may compact that range. */
   private static final long CHECKPOINT_BYTES = 256 << 20;
 
-  /** A restart clears import mode, which a running restore renews within five minutes. */
+  /**
+   * How long to wait before resuming after a restart. A restart clears import mode, which a running
+   * restore sets again within five minutes.
+   */
   static final Duration RESUME_DELAY = Duration.ofMinutes(6);
 
   private static final byte[] DATA_START = {KeyCodec.DATA_PREFIX};
@@ -99,7 +102,7 @@ public final class OrphanSweep {
   private final BooleanSupplier closed;
   private boolean waiting;
 
-  // Since the last checkpoint.
+  // The progress since the last checkpoint.
   private byte[] position = Bytes.EMPTY;
   private long readBytes;
   private long deletedBytes;

@@ -17,7 +17,7 @@ final class CpuMeter {
   private final Clock clock;
   private long readAtNanos;
 
-  /** The last reading, plus the short tasks since. */
+  /** The last reading of the CPU clock, plus the time of the short tasks since then. */
   private long cpuNanos;
 
   CpuMeter(Clock clock) {

@@ -16,8 +16,8 @@ import io.rutile.txn.mvcc.ReadStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one request through its stages: queued for a thread (a write: for its latches), waiting
- * for a snapshot, processing and, for a write, replication.
+ * Times the stages of one request: waiting for a thread (or, for a write, its latches), waiting for
+ * a snapshot, processing and, for a write, replication.
  *
  * <p>Clients bill processing time as CPU time, so the part of it that the thread spent yielding,
  * preempted or blocked is reported as suspended instead.
@@ -42,7 +42,10 @@ public final class Tracker {
   /** Set while the request is processing. */
   private @Nullable CpuMeter meter;
 
-  /** The thread's totals while the request is processing, and afterwards the request's share. */
+  /**
+   * The thread's read counters at the start of processing; after processing, the request's share of
+   * them.
+   */
   private ReadCounters counters = ReadCounters.NONE;
 
   Tracker(
@@ -55,7 +58,7 @@ public final class Tracker {
     this.arrivedNanos = clock.monotonicNanos();
   }
 
-  /** The request adds what it reads to these. */
+  /** The request's read statistics. */
   public ReadStatistics statistics() {
     return statistics;
   }
@@ -65,7 +68,7 @@ public final class Tracker {
     dequeuedNanos = clock.monotonicNanos();
   }
 
-  /** Like {@link #onDequeued}, and forgets the rows of an abandoned attempt. */
+  /** Like {@link #onDequeued}, and discards the statistics of an abandoned attempt. */
   public void onReadStarted() {
     if (processed) {
       statistics = new ReadStatistics();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class Assertions {
   private Assertions() {}
 
-  /** The failure of the mutation's assertion, or null. */
+  /** Returns the error if the mutation's assertion fails, otherwise null. */
   static TxnError.@Nullable AssertionFailed check(
       PrewriteTxn txn,
       MvccReader reader,

@@ -13,12 +13,15 @@ import org.jspecify.annotations.Nullable;
 final class Existence {
   private Existence() {}
 
-  /** Whether the key has a value, given its newest relevant record or null. */
+  /** Whether the key has a value, given its newest relevant record (null if it has none). */
   static boolean at(MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
     return value(reader, encodedKey, newest) != null;
   }
 
-  /** The Put that holds the key's value, or null, given its newest relevant record. */
+  /**
+   * Returns the Put that holds the key's value, or null if it has no value. The search starts from
+   * {@code newest}, its newest relevant record.
+   */
   static @Nullable VersionedWrite value(
       MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
     if (newest == null || newest.write().type() == WriteType.DELETE) {

@@ -101,7 +101,8 @@ public final class FlashbackAction {
       long startTs,
       long commitTs,
       long version) {
-    // Null does not mean that the key never had a value: TiKV's hints hide a Delete.
+    // A null result does not mean that the key never had a value, because TiKV's last-change hints
+    // can hide a Delete.
     VersionedWrite current = reader.newestChange(encodedKey, TimeStamp.MAX, TimeStamp.MAX);
     if (current != null
         && (Long.compareUnsigned(current.commitTs(), version) <= 0

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class LastChanges {
   private LastChanges() {}
 
-  /** The hint for a record directly above {@code newest}, the key's newest record or null. */
+  /**
+   * Returns the hint for a record written directly above {@code newest}, which is the key's newest
+   * record or null.
+   */
   static LastChange above(@Nullable VersionedWrite newest) {
     if (newest == null) {
       return LastChange.NOT_EXIST;

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 public final class Locks {
   private Locks() {}
 
-  /** The lock of {@code startTs} in a record: the record itself, a member of it, or null. */
+  /**
+   * Returns the lock of transaction {@code startTs}: the record itself or a member of it. Returns
+   * null if there is none.
+   */
   public static @Nullable Lock own(@Nullable LockRecord record, long startTs) {
     return switch (record) {
       case null -> null;

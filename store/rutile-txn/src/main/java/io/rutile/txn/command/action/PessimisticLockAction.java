@@ -188,7 +188,7 @@ public final class PessimisticLockAction {
     return new Acquired(value, conflictTs, record, !wasShared && !key.shared());
   }
 
-  /** A transaction that was rolled back on the key must not lock it again. */
+  /** Fails if the transaction was rolled back on the key, since it must not lock the key again. */
   private void checkRolledBack(Key key, @Nullable VersionedWrite newest) {
     VersionedWrite atStart = newest;
     if (newest != null && Long.compareUnsigned(newest.commitTs(), spec.startTs()) > 0) {

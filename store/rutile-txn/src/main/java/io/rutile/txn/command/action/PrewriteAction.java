@@ -85,7 +85,10 @@ public final class PrewriteAction {
     return writer.write(mutation, lockType, status, lastChange);
   }
 
-  /** CheckNotExists writes nothing, so its min_commit_ts need not be above max_ts. */
+  /**
+   * Returns the min_commit_ts for CheckNotExists, which writes nothing and so need not commit above
+   * max_ts.
+   */
   private long checkOnly() {
     if (!writer.needsMinCommitTs()) {
       return 0;
@@ -94,7 +97,7 @@ public final class PrewriteAction {
     return Long.compareUnsigned(txn.minCommitTs(), next) > 0 ? txn.minCommitTs() : next;
   }
 
-  /** What the lock on the key means for the prewrite. */
+  /** The state of the key's lock, from the point of view of the prewriting transaction. */
   sealed interface LockStatus {
     /** The last-change hint that is known without another read of the write CF. */
     LastChange lastChange();
@@ -115,7 +118,10 @@ public final class PrewriteAction {
       }
     }
 
-    /** The transaction's pessimistic lock, in {@code container} if that is shared. */
+    /**
+     * The transaction holds a pessimistic lock. If it is shared, {@code container} is the shared
+     * lock that contains it.
+     */
     record Pessimistic(Lock lock, @Nullable SharedLocks container) implements LockStatus {
       @Override
       public LastChange lastChange() {
@@ -218,9 +224,9 @@ public final class PrewriteAction {
   }
 
   /**
-   * A pessimistic transaction holds locks on the rows that it writes. So another lock on a key that
-   * it did not lock protects nothing, and is reported with TTL 0 so that the client resolves it
-   * immediately.
+   * Returns KeyIsLocked. A pessimistic transaction holds locks on the rows that it writes, so
+   * another transaction's lock on a key that it did not lock protects nothing. Such a lock is
+   * reported with TTL 0, so that the client resolves it immediately.
    */
   private TxnException lockedError(PrewriteMutation mutation, LockRecord record) {
     LockRecord shown =

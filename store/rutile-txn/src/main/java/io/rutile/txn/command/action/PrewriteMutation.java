@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One key of a prewrite.
  *
- * @param lockType null for CheckNotExists, which writes nothing
+ * @param lockType the type of lock to write; null for CheckNotExists, which writes nothing
  * @param mustNotExist whether to fail if the key has a value
  * @param shared whether the lock is shared
  * @param expectedForUpdateTs the for_update_ts that the pessimistic lock must have; null for any

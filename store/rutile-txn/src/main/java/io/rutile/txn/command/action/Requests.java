@@ -42,7 +42,7 @@ public final class Requests {
 
   /**
    * Whether a request's timestamps are checked against the TSO without allowing for drift. Clients
-   * other than TiDB have been seen to make up wrong ones.
+   * other than TiDB have been seen to send invalid timestamps.
    */
   public static boolean isExactOrigin(Context context) {
     return context.getRequestOrigin() != RequestOrigin.RequestOriginTiDB;

@@ -29,7 +29,7 @@ public final class TxnChanges {
   private final List<ValueBefore> before = new ArrayList<>();
   private long sizeBytes;
 
-  /** The remainder of a shared lock that {@link #unlock} last wrote. */
+  /** The Put with which {@link #unlock} last wrote the remaining members of a shared lock. */
   private Modify.@Nullable Put sharedRest;
 
   public TxnChanges() {
@@ -47,7 +47,7 @@ public final class TxnChanges {
 
   public void putLock(byte[] encodedKey, LockRecord lock) {
     byte[] record = lock.encode();
-    memory.reserve(2L * record.length); // and its copy in the Raft entry
+    memory.reserve(2L * record.length); // Doubled to cover the copy in the Raft entry.
     put(Cf.LOCK, encodedKey, record);
   }
 

@@ -4,13 +4,13 @@ package io.rutile.txn.command.action;
 public sealed interface TxnStatusResult {
   record Committed(long commitTs) implements TxnStatusResult {}
 
-  /** It was already rolled back. */
+  /** The transaction was already rolled back. */
   record RolledBack() implements TxnStatusResult {}
 
-  /** It had no record, and this command rolls it back. */
+  /** The transaction had no record, and this command rolls it back. */
   record RolledBackNow() implements TxnStatusResult {}
 
-  /** It had no record, and none is written. */
+  /** The transaction had no record, and none is written. */
   record LeftAlone() implements TxnStatusResult {}
 
   TxnStatusResult ROLLED_BACK = new RolledBack();
