@@ -53,13 +53,13 @@ final class BackgroundPacing {
             .metrics()
             .gauge(
                 "rutile_snapshot_budget_bytes",
-                "Bytes per second to which outgoing snapshots are held; 0 for no limit.");
+                "Rate limit of outgoing snapshots, in bytes per second; 0 for no limit.");
     this.gauge =
         context
             .metrics()
             .gauge(
                 "rutile_background_budget_bytes",
-                "Bytes per second to which compactions are held; 0 for no limit.");
+                "Rate limit of compactions, in bytes per second; 0 for no limit.");
   }
 
   Repeating start() {

@@ -91,7 +91,8 @@ public final class StoreRebuild {
     if (!live.current().raftstore().scrub().rebuildCorruptStore()) {
       throw corruption;
     }
-    LOG.error("corruption keeps the store from starting; trying to rebuild it", corruption);
+    LOG.error(
+        "store failed to start because its data is corrupt; trying to rebuild it", corruption);
     try {
       return new StoreRebuild(live.current(), corruption).run(live, fatal);
     } catch (IOException failure) {

@@ -43,7 +43,7 @@ record Wire(
     if (directFrames) {
       channels.allowDirectSenders();
     } else if (config.server().directFrames()) {
-      LOG.warn("direct frames are off, since they do not support these versions of gRPC and Netty");
+      LOG.warn("direct frames are disabled: unsupported gRPC or Netty version");
     }
     return new Wire(loops, timers, tls, channels, directFrames);
   }

@@ -463,9 +463,8 @@ final class LocalCollection {
         batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
       }
       long freedValues =
-          history
-              .deletedValues; // Captured now, because more values may be deleted during the
-                              // compaction.
+          history.deletedValues; // Captured now, because more values may be deleted during the
+      // compaction.
       Runnable record =
           () -> {
             Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;

@@ -17,7 +17,7 @@ final class LockBudget {
     CompatCounter results =
         metrics.counter(
             "tikv_in_memory_pessimistic_locking",
-            "Pessimistic lock requests kept in memory (success) or replicated for lack of room"
+            "Pessimistic lock requests kept in memory (success) or replicated at the memory limit"
                 + " (full)",
             "result");
     kept = results.labels("success");

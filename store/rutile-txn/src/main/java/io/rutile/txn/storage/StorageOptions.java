@@ -139,7 +139,7 @@ public record StorageOptions(
               online = true)
           long pendingWriteThreshold,
       @Setting(
-              about = "Memory for writes in flight, above which new ones are refused as busy.",
+              about = "Memory for writes in flight, above which new ones get ServerIsBusy.",
               byDefault = "256MB",
               derived = true,
               min = "1MB",
