@@ -165,7 +165,7 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
     return new AggregateCall(argument, List.of(type), new IntegerSum(type.isUnsigned()));
   }
 
-  /** Strings are compared in the result's collation, and ENUMs by name. */
+  /** Compiles MIN or MAX. Strings are compared in the result's collation, and ENUMs by name. */
   private static AggregateCall extreme(Expression argument, FieldType type, int sign) {
     EvalType evalType = argument.type().evalType();
     checkResult(type, evalType);

@@ -8,10 +8,9 @@ import java.util.Arrays;
 final class RealSum implements Aggregate {
   private final boolean average;
 
-  /** For AVG. */
+  /** The number of values in each group. Maintained only for AVG. */
   private long[] counts = new long[1];
 
-  /** Whether the group has a value. */
   private boolean[] filled = new boolean[1];
 
   private double[] sums = new double[1];

@@ -28,11 +28,11 @@ final class SelectedValue implements Aggregate {
   private int[] places = new int[1];
   private int groupCount;
 
-  /** The bytes of the chosen values after the last rewrite. */
+  /** The total size of the selected values after the last compaction. */
   private long liveBytes;
 
   /**
-   * @param nulls whether NULL may be chosen too
+   * @param nulls whether NULL can be selected
    */
   SelectedValue(EvalType type, boolean nulls, Choice choice) {
     this.choice = choice;

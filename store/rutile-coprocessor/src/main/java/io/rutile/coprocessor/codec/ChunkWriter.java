@@ -147,7 +147,7 @@ public final class ChunkWriter {
     }
   }
 
-  /** The element's number (8), then its name. */
+  /** Writes each ENUM as its element number (8 bytes) followed by its name. */
   private static void writeEnums(Column column, int rows, ByteWriter out) {
     long end = 0;
     int64(out, 0);

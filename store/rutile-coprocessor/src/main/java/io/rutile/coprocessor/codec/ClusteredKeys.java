@@ -18,7 +18,8 @@ public final class ClusteredKeys {
   private final FieldType type;
   private final int index;
 
-  // Offsets in the decoded key: of the first datum, and of this one if it follows only integers.
+  // The offsets, in the decoded key, of the first datum and of this column's datum. The latter is
+  // valid only if all preceding columns are integers.
   private final int firstOffset;
   private final int offset;
 
@@ -33,7 +34,7 @@ public final class ClusteredKeys {
     this.offset = firstOffset + index * INTEGER_DATUM_BYTES;
   }
 
-  /** Appends the column's value in the encoded key at an address. */
+  /** Appends the column's value from the encoded key at off-heap address {@code key}. */
   public void append(EvalContext context, long key, int length, Column into) {
     if (into.type() == EvalType.INT && startsWithIntegers(key, length)) {
       long bits = KeyCodec.longAt(key, offset + 1);

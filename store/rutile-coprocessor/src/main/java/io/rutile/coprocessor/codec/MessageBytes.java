@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.WireFormat;
 import io.rutile.base.codec.storage.ByteWriter;
 
-/** Builds protobuf messages from parts that are encoded already, without copying large ones. */
+/** Builds protobuf messages from already encoded fields, without copying large ones. */
 public final class MessageBytes {
   private MessageBytes() {}
 
-  /** A field that holds bytes or a message. A message is the concatenation of its fields. */
+  /** Encodes a length-delimited field. Encoded fields can be concatenated to form a message. */
   public static ByteString field(int number, ByteString value) {
     ByteWriter head = new ByteWriter();
     head.writeVarint((long) number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);

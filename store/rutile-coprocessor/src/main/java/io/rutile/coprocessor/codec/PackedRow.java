@@ -24,7 +24,7 @@ public final class PackedRow {
   /** The first byte of a v2 row. No datum starts with it. */
   public static final int VERSION = 128;
 
-  /** The row has neither a value nor a NULL for the column. */
+  /** The value index of a column that is absent from the row, as opposed to NULL. */
   public static final int MISSING = -1;
 
   public static final int NULL = -2;
@@ -138,7 +138,7 @@ public final class PackedRow {
     this.shape = new Shape(new byte[] {0}, false, 0, new int[ids.length]);
   }
 
-  /** The shape of the most recent row. */
+  /** Returns the layout of the most recent row. */
   public Shape shape() {
     return shape;
   }
@@ -148,7 +148,7 @@ public final class PackedRow {
     open(shapeOf(row, from, to), row, from, to);
   }
 
-  /** Returns the shape of the row in {@code row[from, to)}. */
+  /** Returns the layout of the row in {@code row[from, to)}. */
   public Shape shapeOf(byte[] row, int from, int to) {
     if (!shape.fits(row, from, to)) {
       shape = findShape(row, from, to);
@@ -156,7 +156,7 @@ public final class PackedRow {
     return shape;
   }
 
-  /** Returns the shape of an off-heap row. */
+  /** Returns the layout of an off-heap row. */
   public Shape shapeOf(long row, int length) {
     if (!shape.fits(row, length)) {
       shape = findShape(row, length);
@@ -173,7 +173,7 @@ public final class PackedRow {
     return findShape(OffHeap.toArray(row, length), 0, length);
   }
 
-  /** Opens a row whose shape is known. */
+  /** Opens a row whose layout is known. */
   public void open(Shape known, byte[] row, int from, int to) {
     shape = known;
     bytes = row;

@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a run of off-heap v2 rows with the same shape, one column at a time. A first loop locates
- * the column's value in every row, and a second appends them all. Both loops avoid calls.
+ * Decodes a run of off-heap v2 rows with the same layout, one column at a time. A first loop
+ * locates the column's value in every row, and a second appends them all. Both loops avoid calls.
  *
  * <p>Owned by: the thread that runs the request.
  */
@@ -30,7 +30,7 @@ public final class PackedRun {
   /**
    * Opens the rows [first, end).
    *
-   * @param common the shape that the rows share
+   * @param common the layout that the rows share
    * @param addresses the addresses of the rows
    */
   public void open(PackedRow.Shape common, long[] addresses, int[] sizes, int first, int end) {

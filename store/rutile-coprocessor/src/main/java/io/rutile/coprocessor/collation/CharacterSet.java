@@ -122,7 +122,7 @@ public enum CharacterSet {
     return text.toString().getBytes(UTF_8);
   }
 
-  /** An error message quotes the second range. */
+  /** Decodes {@code bytes[from, to)}. On failure, the error quotes {@code all[allFrom, allTo)}. */
   private CharBuffer decodeGb18030(
       byte[] bytes, int from, int to, byte[] all, int allFrom, int allTo) {
     try {

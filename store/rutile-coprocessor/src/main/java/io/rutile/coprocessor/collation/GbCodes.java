@@ -42,7 +42,7 @@ final class GbCodes {
         - 0x30;
   }
 
-  /** 0 when GBK lacks the character. */
+  /** Returns the character's GBK code, or 0 if GBK lacks the character. */
   static int gbk(int character) {
     if (character < 0x80) {
       return character;

@@ -112,7 +112,7 @@ final class UnicodeCollation extends Collation {
     Cursor cursor = new Cursor(text, from, end(text, from, to));
     for (int weight = cursor.next(); weight >= 0; weight = cursor.next()) {
       if (length == key.length) {
-        QueryMemory.reserveScratch(4L * length); // the larger array, and its final copy
+        QueryMemory.reserveScratch(4L * length); // Covers the larger array and its final copy.
         key = Arrays.copyOf(key, Math.addExact(length * 2, 16));
       }
       key[length++] = (byte) (weight >> 8);
@@ -126,7 +126,7 @@ final class UnicodeCollation extends Collation {
     if (character < ASCII) {
       return ascii[character];
     }
-    // Negative numbers stand for the characters themselves.
+    // A character that matches only itself folds to its complement, which is negative.
     if (bmpOnly && character > 0xFFFF) {
       return ~character;
     }

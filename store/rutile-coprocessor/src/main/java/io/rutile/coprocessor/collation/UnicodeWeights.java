@@ -18,7 +18,10 @@ final class UnicodeWeights {
   private static final int PAGE = 256;
   private static final int NO_OFFSET = 0;
 
-  /** A safe marker, because no listed character has a tail without a first weight. */
+  /**
+   * Marks an unlisted character. No listed character has this value, since a tail requires a first
+   * weight.
+   */
   private static final int UNLISTED = 0xFFFF0000;
 
   private static final int USUAL_BASE = 0xFBC0;
@@ -57,7 +60,7 @@ final class UnicodeWeights {
     tails = builder.toString().toCharArray();
   }
 
-  /** Covers only the Basic Multilingual Plane. */
+  /** Loads the UCA 4.0.0 weights, which cover only the Basic Multilingual Plane. */
   static UnicodeWeights version4() {
     return new UnicodeWeights("unicode-4.0.0.txt", 0x10000);
   }

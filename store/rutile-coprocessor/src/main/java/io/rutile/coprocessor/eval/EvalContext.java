@@ -29,7 +29,10 @@ public final class EvalContext {
   public static final long INVALID_DATES = 1L << 25;
   public static final long ERROR_FOR_DIVISION_BY_ZERO = 1L << 26;
 
-  /** Warnings quote whole values, so beyond this total length they are only counted. */
+  /**
+   * The maximum total length of the listed warnings, which can quote whole values. Further warnings
+   * are only counted.
+   */
   private static final int WARNING_CHARS_MAX = 1 << 20;
 
   /** A warning to return to TiDB. */
@@ -111,7 +114,7 @@ public final class EvalContext {
     }
   }
 
-  /** Adds earlier warnings to the count again, without listing them. */
+  /** Increases the warning count without listing new warnings. */
   public void countAgain(long given) {
     warningCount += given;
   }

@@ -20,7 +20,7 @@ public final class TimeZones {
           "ROC", "Asia/Taipei",
           "US/Pacific-New", "America/Los_Angeles");
 
-  /** Valid names only, so a few hundred at most. */
+  /** Caches zones by name. Only valid names are stored, so it holds a few hundred at most. */
   private static final Map<String, Zone> BY_NAME = new ConcurrentHashMap<>();
 
   private TimeZones() {}

@@ -28,7 +28,10 @@ abstract class Aggregation extends Executor {
   private int reservedGroups;
   int[] groups = {};
 
-  /** The compiled keys and functions, which the constructor needs first for the output schema. */
+  /**
+   * The compiled keys and functions, and the output schema. They are built before the constructor
+   * runs, because it needs the schema.
+   */
   record Parts(Term[] keys, AggregateCall[] calls, List<FieldType> schema) {
     static Parts of(
         Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {

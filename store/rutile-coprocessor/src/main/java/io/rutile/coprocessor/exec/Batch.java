@@ -49,7 +49,7 @@ public final class Batch {
     this.storedColumns = new int[schema.size()];
   }
 
-  /** Resets the batch, for columns to be set one by one. */
+  /** Resets the batch. The caller then sets each column. */
   void open(int rows, End next) {
     Arrays.fill(columns, null);
     size = rows;
@@ -164,7 +164,10 @@ public final class Batch {
     return values;
   }
 
-  /** Decodes the wanted columns, and returns all columns by index. Others may be null. */
+  /**
+   * Decodes the required columns, and returns the array of all columns. The other elements may be
+   * null.
+   */
   Column[] columns(EvalContext context, int[] wanted) {
     for (int column : wanted) {
       column(context, column);

@@ -96,8 +96,8 @@ final class EntryKeys {
   }
 
   /**
-   * Sorts the entries by row key. Empty if a key is unavailable, as after an executor that computes
-   * new columns.
+   * Returns the entries sorted by row key, or an empty list if a key is unavailable, for example
+   * after an executor that computes new columns.
    */
   private List<Entry> inOrder(Batch entries) {
     List<Entry> order = new ArrayList<>(entries.size());

@@ -15,10 +15,10 @@ import java.util.List;
  * The state shared by the executors of one request. Owned by the thread that runs the request.
  *
  * @param context the context for evaluating expressions
- * @param clock times the executors
+ * @param clock the clock that times the executors
  * @param page the approximate maximum number of rows in the response; 0 for no limit
- * @param paged whether the client continues a response that ends early
- * @param keyLimit keys after which the scan ends the page; 0 for no limit
+ * @param paged whether the client requests the remainder of a response that ends early
+ * @param keyLimit the number of keys after which the scan ends the page; 0 for no limit
  */
 public record Execution(EvalContext context, Clock clock, long page, boolean paged, long keyLimit) {
   private static final ExpressionCompiler COMPILER = new ExpressionCompiler(Functions.all());

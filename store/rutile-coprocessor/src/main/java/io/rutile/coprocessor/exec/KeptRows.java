@@ -65,7 +65,9 @@ final class KeptRows {
     return size++;
   }
 
-  /** The first batch decides which columns stay undecoded. */
+  /**
+   * Initializes the columns from the first batch, which determines the columns that stay undecoded.
+   */
   private void open(Batch batch) {
     columns = new Column[schema.size()];
     ordered = new Column[schema.size()];

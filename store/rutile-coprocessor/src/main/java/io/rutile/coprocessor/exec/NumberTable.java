@@ -60,7 +60,7 @@ final class NumberTable {
     return next;
   }
 
-  /** The group of NULL. */
+  /** Returns the group of the NULL key, assigning {@code next} if there is none yet. */
   int findNull(int next) {
     if (nullGroup < 0) {
       nullGroup = next;

@@ -17,7 +17,10 @@ import java.util.List;
  * Encodes the output columns of a response, either row by row as datums or in the chunk encoding.
  */
 final class Output {
-  /** A chunk takes over the buffer, rather than copying it, if it is this large or fills it. */
+  /**
+   * The size from which a chunk wraps the buffer instead of copying it. A full buffer is also
+   * wrapped.
+   */
   private static final int HAND_OVER_BYTES = Threshold.of(2 << 20);
 
   private final QueryMemory memory = QueryMemory.current();
@@ -57,7 +60,7 @@ final class Output {
     return chunks ? EncodeType.TypeChunk : EncodeType.TypeDefault;
   }
 
-  /** Encodes a batch for the response, whose memory stays reserved. */
+  /** Encodes a batch as a response chunk. The chunk's memory stays reserved. */
   Chunk encode(Batch batch) {
     out.clear();
     write(batch);

@@ -76,7 +76,9 @@ final class PartitionTopN extends Executor {
     }
     Batch.End end = batch.end();
     if (end == Batch.End.MORE && page > 0 && produced() + first.finished() >= page) {
-      end = Batch.End.PAGE; // the next request starts after the open partition's rows
+      end =
+          Batch.End
+              .PAGE; // The next request resumes after the rows read from the current partition.
     }
     if (end != Batch.End.MORE) {
       first.finish();

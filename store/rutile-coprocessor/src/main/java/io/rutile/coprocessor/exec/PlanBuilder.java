@@ -112,7 +112,8 @@ final class PlanBuilder {
         ranges.isEmpty()
             ? Bytes.EMPTY
             : Arrays.copyOf(ranges.getFirst().start(), store.keyPrefix());
-    // A page is limited by its index entries, not their rows, so the client looks those up.
+    // Page limits count index entries, not table rows, so a paged request leaves the lookups to the
+    // client.
     RowStore rowStore = paged ? store::open : store;
     RowsByKey rows = new RowsByKey(execution, new TableRows(scan, store.keyPrefix()));
     executors.set(index - 1, rows);

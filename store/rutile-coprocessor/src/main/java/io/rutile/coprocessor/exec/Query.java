@@ -206,9 +206,9 @@ public final class Query {
   }
 
   /**
-   * TiDB's cache key holds the plan, the ranges and whether the request pages, so a partial result
-   * may be cached only for a request that does. Rows that were looked up in other regions have
-   * versions of their own.
+   * Returns whether TiDB may cache the result. Its cache key holds the plan, the ranges and whether
+   * the request uses paging, so a partial result is cacheable only with paging. Index lookups are
+   * not cacheable, because rows in other regions have their own data versions.
    */
   private boolean isCacheable(boolean partial) {
     return (!partial || page.isContinued())

@@ -20,7 +20,7 @@ final class RowsByKey extends Executor {
   private final RowBlock block = new RowBlock(memory.batch());
   private final Batch output;
 
-  /** The ascending keys of rows that are read together. */
+  /** The keys, in ascending order, of rows that are read from the same location. */
   record Group(RowStore.Place place, List<byte[]> keys) {}
 
   RowsByKey(Execution execution, TableRows reader) {

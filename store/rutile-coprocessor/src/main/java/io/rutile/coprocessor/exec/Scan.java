@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The leaf executor, which scans the rows or index entries in the request's ranges.
  *
  * <p>It also ends a page that holds too much memory or reaches the key limit. Every executor above
- * then emits the rows that it has gathered, so the client can continue after the last key that was
- * read.
+ * then emits its buffered rows, so the client can continue after the last key that was read.
  */
 public final class Scan extends Executor {
   private final RangeScan source;

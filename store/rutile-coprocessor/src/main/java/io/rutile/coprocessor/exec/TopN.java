@@ -3,7 +3,7 @@ package io.rutile.coprocessor.exec;
 import io.rutile.proto.tipb.ByItem;
 import java.util.List;
 
-/** The executor for ORDER BY with LIMIT. Ties come in any order. */
+/** The executor for ORDER BY with LIMIT. The order of ties is unspecified. */
 final class TopN extends Executor {
   private final Executor source;
   private final long limit;

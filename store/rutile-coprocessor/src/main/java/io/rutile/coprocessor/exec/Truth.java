@@ -66,7 +66,10 @@ final class Truth {
     };
   }
 
-  /** A string counts as its numeric prefix. An empty string is false, without a warning. */
+  /**
+   * Casts each string to its numeric prefix. An empty string becomes NULL, which is false, without
+   * a warning.
+   */
   private static Column numbers(EvalContext context, FieldType type, Column text, int rows) {
     Expression cast =
         Execution.compiler()

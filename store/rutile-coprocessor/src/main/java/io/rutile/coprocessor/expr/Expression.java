@@ -120,7 +120,10 @@ public abstract sealed class Expression {
       return result;
     }
 
-    /** Functions copy one value at a time, or split a JSON value into objects. */
+    /**
+     * Reserves temporary memory for a large argument. Functions copy one value at a time, or parse
+     * a JSON value into objects.
+     */
     private static void reserveScratch(Column argument) {
       if (argument.valueBytes() > LARGE_BYTES) {
         long copies = argument.type() == EvalType.JSON ? JSON_COPIES : COPIES;

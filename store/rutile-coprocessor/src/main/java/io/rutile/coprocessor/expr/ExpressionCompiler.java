@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * constants. Throws {@link PlanException} for an invalid expression.
  */
 public final class ExpressionCompiler {
-  /** The objects of one node of an expression, with the first arrays of its column. */
+  /**
+   * The approximate memory of one expression node, including the initial arrays of its result
+   * column.
+   */
   private static final int NODE_BYTES = 384;
 
   private final FunctionTable functions;

@@ -64,7 +64,7 @@ public record Signature(
     };
   }
 
-  /** Throws {@link PlanException} if a call has the wrong types or number of arguments. */
+  /** Throws {@link PlanException} if a call has the wrong number or types of arguments. */
   void check(FieldType type, List<FieldType> given) {
     checkType(result, type);
     if (repeated == 0 && given.size() != arguments.size()) {

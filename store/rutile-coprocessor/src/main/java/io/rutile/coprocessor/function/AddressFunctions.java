@@ -89,7 +89,7 @@ public final class AddressFunctions {
             });
   }
 
-  /** Short forms are allowed: {@code 127.1} is {@code 127.0.0.1}. */
+  /** INET_ATON. Short forms are allowed: {@code 127.1} is {@code 127.0.0.1}. */
   private static void toNumber(byte[] text, int from, int to, Column result) {
     long number = 0;
     int part = 0;

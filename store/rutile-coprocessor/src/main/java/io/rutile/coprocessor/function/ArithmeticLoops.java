@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hottest arithmetic operations, as loops over the columns' arrays with no call or branch per
- * row. Each computes all results, even for NULL rows, and only notes whether any overflowed. If so,
- * a second pass finds the row, which may turn out to be NULL.
+ * row. Each computes all results, even for NULL rows, and only records whether any overflowed. If
+ * so, a second pass finds the row, and ignores the overflow if the row is NULL.
  */
 final class ArithmeticLoops {
   private ArithmeticLoops() {}

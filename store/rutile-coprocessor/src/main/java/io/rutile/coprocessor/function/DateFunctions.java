@@ -49,7 +49,10 @@ public final class DateFunctions {
     partOfDate(table, ScalarFuncSig.DayOfMonth, Times::day);
   }
 
-  /** For fields that can be extracted from any bit pattern, so NULL rows need no check. */
+  /**
+   * Defines a function that extracts a field. The extractor must accept any bit pattern, because it
+   * also runs on NULL rows.
+   */
   private static void part(
       FunctionTable table, ScalarFuncSig name, EvalType type, LongUnaryOperator part) {
     table.define(
@@ -70,7 +73,10 @@ public final class DateFunctions {
                 }));
   }
 
-  /** Returns 0 for the zero date, unless the SQL mode forbids it. */
+  /**
+   * Defines a function that extracts a date field. It returns 0 for the zero date, unless the SQL
+   * mode forbids that date.
+   */
   private static void partOfDate(FunctionTable table, ScalarFuncSig name, LongUnaryOperator part) {
     table.define(
         name,

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Casts from all types to the result's {@code decimal(M, D)}. */
 public final class DecimalCasts {
-  /** Escapes can quadruple a quoted value's length, so messages quote only a prefix. */
+  /** The maximum length of a value quoted in a message. Escaping can quadruple a value's length. */
   private static final int QUOTED_CHARS_MAX = 16 << 10;
 
   private static final int M_BIGGER_THAN_D = 1427;

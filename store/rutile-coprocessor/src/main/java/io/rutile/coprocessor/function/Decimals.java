@@ -25,12 +25,15 @@ final class Decimals {
     return value;
   }
 
-  /** Ignores, warns or throws according to the request's flags. {@code what} is for the message. */
+  /**
+   * Handles a truncated or overflowed value: ignores it, warns or throws, depending on the
+   * request's flags. An overflow error quotes {@code what}.
+   */
   static Decimal settle(EvalContext context, Decimal value, String what) {
     return settle(context, value, EvalException.outOfRange("DECIMAL", what));
   }
 
-  /** A variant with a custom error for overflow. */
+  /** Handles a truncated or overflowed value, using the given error for an overflow. */
   static Decimal settle(EvalContext context, Decimal value, EvalException outOfRange) {
     switch (value.outcome()) {
       case EXACT -> {}

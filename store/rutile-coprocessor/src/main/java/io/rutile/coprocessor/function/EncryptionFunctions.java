@@ -197,7 +197,7 @@ public final class EncryptionFunctions {
           return 0;
         }
         if (length == 0 && inflater.needsInput()) {
-          // Truncated input is accepted as far as it goes.
+          // Truncated input is not an error: return what was inflated so far.
           return total;
         }
         total += length;

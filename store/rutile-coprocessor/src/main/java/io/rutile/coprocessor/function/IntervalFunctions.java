@@ -68,7 +68,10 @@ public final class IntervalFunctions {
         });
   }
 
-  /** One call, with the current row's interval. Owned by the thread that runs the request. */
+  /**
+   * The state of one call, including the current row's interval. Owned by the thread that runs the
+   * request.
+   */
   private static final class Call {
     private final IntervalUnit unit;
     private final int sign;
@@ -76,7 +79,9 @@ public final class IntervalFunctions {
     private final EvalType valueType;
     private final IntervalText texts;
 
-    /** The result's fsp. A string type may give more than the maximum, which is ignored. */
+    /**
+     * The result's fsp. It can exceed the maximum for a string result type, and is then ignored.
+     */
     private final int fsp;
 
     private final Interval interval;

@@ -83,7 +83,7 @@ record IntervalText(IntervalUnit unit, FieldType type) {
     return number;
   }
 
-  /** Only seconds may have a fraction and an exponent. */
+  /** Parses the value for SECOND, the only unit that allows a fraction and an exponent. */
   private static String seconds(EvalContext context, Column texts, int row) {
     Decimal value = Decimal.parse(texts.bytes(), texts.startAt(row), texts.endAt(row));
     if (value == null) {

@@ -26,7 +26,10 @@ import java.util.List;
 
 /** Casts from all types to JSON. */
 public final class JsonCasts {
-  /** MySQL's usual limit for a value. */
+  /**
+   * The maximum padded length of a BINARY(n) value, which is MySQL's usual limit on the size of a
+   * value.
+   */
   private static final int MAX_BINARY_BYTES = 64 << 20;
 
   private JsonCasts() {}

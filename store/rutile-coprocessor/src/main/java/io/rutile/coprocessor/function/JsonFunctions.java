@@ -127,7 +127,7 @@ public final class JsonFunctions {
       return path;
     }
 
-    /** The arguments from {@code first} on; null if one is NULL. */
+    /** Returns the paths in the arguments starting at {@code first}, or null if any is NULL. */
     @Nullable List<JsonPath> from(int first, Column[] arguments, int row) {
       List<JsonPath> paths = new ArrayList<>(arguments.length - first);
       for (int i = first; i < arguments.length; i++) {
@@ -336,7 +336,8 @@ public final class JsonFunctions {
   }
 
   /**
-   * The value at the path, or the document if there is no path. Null for no match or a wildcard.
+   * Returns the value at the path, or the document if there is no path. Returns null if the path
+   * has a wildcard or matches nothing.
    */
   private static @Nullable Json part(Json json, List<JsonPath> paths) {
     if (paths.isEmpty()) {
@@ -421,7 +422,10 @@ public final class JsonFunctions {
     append(result, none ? null : JsonEdits.merge(values(arguments, 0, row)));
   }
 
-  /** Starts from the last argument that is not an object, since it replaces all before it. */
+  /**
+   * JSON_MERGE_PATCH. Merging starts at the last argument that is not an object, since that
+   * argument replaces all earlier ones.
+   */
   private static void mergePatch(Paths pathCache, Column[] arguments, int row, Column result) {
     int first = arguments.length - 1;
     while (first > 0

@@ -29,7 +29,8 @@ public final class LikeFunction {
   }
 
   private static Function prepare(CallSite site) {
-    // Without its new collations, TiDB sends non-negative IDs and ignores the collation in LIKE.
+    // When its new collation framework is disabled, TiDB sends non-negative IDs and ignores the
+    // collation in LIKE.
     int id = site.type().collate();
     Collation collation = Collation.of(id >= 0 ? PLAIN_COLLATION : id);
     LikePattern constant = constant(site, collation);

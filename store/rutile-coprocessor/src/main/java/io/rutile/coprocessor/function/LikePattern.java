@@ -43,7 +43,9 @@ final class LikePattern {
   private final int minCharacters;
   private final int[] shortText = new int[64];
 
-  /** The text being matched. A long one borrows the request's scratch array. */
+  /**
+   * The folded characters of the text being matched. A long text uses the request's scratch array.
+   */
   private int[] characters = shortText;
 
   LikePattern(Collation collation, byte[] pattern, int from, int to, int escape) {
@@ -83,7 +85,7 @@ final class LikePattern {
     minCharacters = least;
   }
 
-  /** Roughly the memory that it takes to compile a pattern. */
+  /** Estimates the memory needed to compile a pattern. */
   static long sizeBytes(byte[] pattern, int from, int to) {
     long bytes = 0;
     for (int at = from; at < to; at++) {
@@ -221,7 +223,10 @@ final class LikePattern {
     return -1;
   }
 
-  /** Empty for a part with {@code _}, to which Knuth-Morris-Pratt does not apply. */
+  /**
+   * Returns the Knuth-Morris-Pratt failure function, or an empty array if the part contains {@code
+   * _}.
+   */
   private static int[] borders(int[] part) {
     int[] borders = new int[part.length];
     int same = 0;

@@ -72,7 +72,8 @@ public final class ListFunctions {
   }
 
   /**
-   * GREATEST and LEAST. NULL if any argument is. Strings compare as bytes, ignoring the collation.
+   * GREATEST and LEAST. The result is NULL if any argument is NULL. Strings compare as bytes,
+   * ignoring the collation.
    */
   private static Signature extreme(EvalType type, boolean greatest) {
     Order order = Order.of(type, BINARY_COLLATION);
@@ -138,7 +139,8 @@ public final class ListFunctions {
   }
 
   /**
-   * INTERVAL: the number of sorted arguments after the first that do not exceed it; -1 for NULL.
+   * INTERVAL(N, N1, N2, ...): returns how many of the sorted N1, N2, ... are at most N, or -1 if N
+   * is NULL.
    */
   private static Signature interval(EvalType type) {
     Order order = Order.of(type, BINARY_COLLATION);

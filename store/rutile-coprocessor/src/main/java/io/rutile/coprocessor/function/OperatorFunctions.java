@@ -69,12 +69,12 @@ public final class OperatorFunctions {
     table.define(ScalarFuncSig.LogicalXor, bits((a, b) -> (a == 0) == (b == 0) ? 0 : 1));
   }
 
-  /** False if either side is false, even if the other is NULL. */
+  /** Three-valued AND: false if either operand is false, even if the other is NULL. */
   private static void and(EvalContext context, Column[] arguments, int rows, Column result) {
     connect(arguments, rows, result, false);
   }
 
-  /** True if either side is true, even if the other is NULL. */
+  /** Three-valued OR: true if either operand is true, even if the other is NULL. */
   private static void or(EvalContext context, Column[] arguments, int rows, Column result) {
     connect(arguments, rows, result, true);
   }

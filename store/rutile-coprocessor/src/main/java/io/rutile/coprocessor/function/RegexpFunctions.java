@@ -195,7 +195,8 @@ public final class RegexpFunctions {
   }
 
   /**
-   * The byte offset at which the search starts, from the optional position argument {@code number}.
+   * Returns the byte offset at which the search starts, given by the optional position argument at
+   * index {@code number}.
    */
   private static int start(Column[] arguments, int number, int row) {
     Column text = arguments[0];

@@ -9,7 +9,10 @@ import io.rutile.base.threshold.Threshold;
 final class Search {
   static final int NONE = -1;
 
-  /** The average number of comparisons allowed per position. */
+  /**
+   * The average number of comparisons per position above which the search switches to
+   * Knuth-Morris-Pratt.
+   */
   private static final int COST = Threshold.of(4);
 
   private static final int FREE_COST = Threshold.of(64);
@@ -31,7 +34,8 @@ final class Search {
   }
 
   /**
-   * Reads both arrays in the direction of {@code step} (1 or -1). Returns the steps to the match.
+   * Searches in the direction of {@code step} (1 or -1). Returns the distance from the starting
+   * position to the match, or NONE.
    */
   private static int find(
       byte[] text, int textAt, int textLength, byte[] part, int partAt, int length, int step) {

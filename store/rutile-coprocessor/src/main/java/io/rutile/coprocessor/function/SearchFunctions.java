@@ -143,7 +143,7 @@ public final class SearchFunctions {
     return found == Search.NONE ? 0 : Utf8.count(searched, start, found) + 1L;
   }
 
-  /** Malformed text becomes replacement characters. */
+  /** Converts text to lower case. Invalid UTF-8 becomes replacement characters. */
   private static byte[] lower(byte[] text, int from, int to) {
     byte[] lower = Arrays.copyOfRange(text, from, to);
     for (int i = 0; i < lower.length; i++) {

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 
 /** String conversions: number bases, Base64, quoting, character sets and letter case. */
 public final class StringCodecFunctions {
-  /** Characters on a line of Base64. */
   private static final int LINE = 76;
 
   private static final byte[] LINE_END = {'\n'};

@@ -15,7 +15,7 @@ final class Texts {
   /** The maximum result of padding and SPACE, in bytes. */
   static final int MAX_BLOB_WIDTH = 16_777_216;
 
-  /** Caps the results that TiKV does not limit, so that no call can exhaust memory. */
+  /** The maximum size of results that TiKV does not limit, so that no call can exhaust memory. */
   private static final long MAX_RESULT_BYTES = 1L << 28;
 
   private Texts() {}
@@ -27,7 +27,7 @@ final class Texts {
     return (int) length;
   }
 
-  /** Fails for a result that is too long, whatever the memory quota. */
+  /** Throws if the result is too long, regardless of the memory quota. */
   static void checkLength(long length) {
     if (length > MAX_RESULT_BYTES) {
       throw new EvalException(

@@ -153,7 +153,10 @@ public final class TimeFormatFunctions {
     return known ? micros : 0;
   }
 
-  /** As in TiKV, the first fractional digit must be 0. */
+  /**
+   * UNIX_TIMESTAMP with an integer result. As in TiKV, it fails unless the first fractional digit
+   * is 0.
+   */
   private static void unixSeconds(EvalContext context, Column[] arguments, int row, Column result) {
     long micros = unixMicros(context, arguments[0].longAt(row));
     if (micros / (TimeMath.MICROS_PER_SECOND / 10) % 10 != 0) {
@@ -166,7 +169,7 @@ public final class TimeFormatFunctions {
     int fsp = site.type().decimal();
     return Signature.strict((context, arguments, row, result) -> {
       long time = arguments[0].longAt(row);
-      // With a fraction, TiDB gives 0 for a time that daylight saving time skips.
+      // For a decimal result, TiDB returns 0 for a time in a daylight saving time gap.
       long micros = TimeMath.isSkipped(context, time) ? 0 : unixMicros(context, time);
       result.appendDecimal(
           micros == 0

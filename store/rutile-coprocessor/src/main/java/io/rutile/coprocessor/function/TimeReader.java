@@ -24,7 +24,7 @@ final class TimeReader {
   private final String text;
   private int at;
 
-  /** Year to microsecond. */
+  /** The parsed fields, from year to microsecond. */
   private final long[] parts = new long[7];
 
   private boolean hasHourOf24;
@@ -241,7 +241,7 @@ final class TimeReader {
     }
   }
 
-  /** A character class. */
+  /** Tests whether a character belongs to a class. */
   private interface Kind {
     boolean has(char c);
   }

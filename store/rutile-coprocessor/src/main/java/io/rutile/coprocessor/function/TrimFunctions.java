@@ -17,7 +17,7 @@ import java.util.List;
 
 /** String trimming and padding functions. */
 public final class TrimFunctions {
-  /** The direction of TRIM on the wire. */
+  /** The TRIM directions, as encoded in requests. */
   private static final int BOTH = 1;
 
   private static final int LEADING = 2;

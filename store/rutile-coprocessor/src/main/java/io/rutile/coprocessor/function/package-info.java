@@ -1,4 +1,4 @@
-/** The scalar functions, with one family per file. */
+/** The scalar functions, grouped by category. */
 @NullMarked
 package io.rutile.coprocessor.function;
 

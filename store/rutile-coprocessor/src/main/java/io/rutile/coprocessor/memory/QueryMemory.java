@@ -5,34 +5,35 @@ import io.rutile.base.memory.MemoryAccount;
 import java.util.function.Supplier;
 
 /**
- * The memory of the coprocessor request that runs on this thread. Columns, row blocks and output
- * buffers reserve from it whenever they grow, so executors and functions need no checks of their
- * own. Memory is of three kinds, each with its own way of staying small:
+ * Tracks the memory of the coprocessor request that runs on this thread. Columns, row blocks and
+ * output buffers reserve from it whenever they grow, so executors and functions need no checks of
+ * their own. There are three kinds of memory, each bounded differently:
  *
  * <ul>
  *   <li>{@link #batch} memory grows with the rows of one batch. The size of a row's results is not
- *       known in advance (think of REPEAT), so a batch that passes its limit restarts the request,
- *       on the same snapshot, with fewer rows per batch.
- *   <li>{@link #retained} memory outlives batches: groups, top rows, samples, the response. A paged
- *       query ends its page when there is {@linkplain #isPageFull too much} of it.
+ *       known in advance (for example with REPEAT), so a batch that exceeds its limit restarts the
+ *       request, on the same snapshot, with fewer rows per batch.
+ *   <li>{@link #retained} memory outlives batches: groups, TopN rows, samples and the response. A
+ *       paged query ends its page when this memory {@linkplain #isPageFull reaches the page limit}.
  *   <li>{@linkplain #reserveScratch Scratch} memory is garbage once a function has computed one
  *       value, so only its peak is reserved.
  * </ul>
  *
- * <p>If that is not enough, the request's account refuses the reservation. Owned by the thread that
- * runs the request.
+ * <p>If the request still needs too much memory, its account rejects the reservation. Owned by the
+ * thread that runs the request.
  */
 public final class QueryMemory {
   private static final ScopedValue<QueryMemory> CURRENT = ScopedValue.newInstance();
 
   /**
-   * Divisors of the quota, so that all query threads together, and their responses, stay within it.
+   * A batch and a page may each use this fraction of the quota, so that all query threads and their
+   * responses together stay within it.
    */
   private static final int BATCH_SHARE = 8;
 
   private static final int PAGE_SHARE = 12;
 
-  /** The limit of a batch and of a page under a large quota. */
+  /** The upper bound on the batch and page limits, however large the quota is. */
   private static final long LARGEST_BYTES = 32 << 20;
 
   private static final int RESTART_DIVISOR = 8;
@@ -58,11 +59,11 @@ public final class QueryMemory {
   }
 
   /**
-   * Runs a request, repeatedly if its batches turn out too large. What the last attempt reserved
-   * stays reserved in the account.
+   * Runs a request, restarting it with smaller batches if a batch exceeds its limit. The last
+   * attempt's memory stays reserved in the account.
    *
-   * @param quotaBytes the most that the account can ever grant
-   * @param attempt builds all of its state from scratch
+   * @param quotaBytes the maximum that the account can ever grant
+   * @param attempt runs the request once; it must build all of its state from scratch
    */
   public static <T> T run(MemoryAccount account, long quotaBytes, Supplier<T> attempt) {
     long batchBytes = Math.min(LARGEST_BYTES, quotaBytes / BATCH_SHARE);
@@ -100,12 +101,15 @@ public final class QueryMemory {
     return retained;
   }
 
-  /** For what neither smaller batches nor shorter pages would reduce, such as the plan. */
+  /**
+   * Returns the account for memory that neither smaller batches nor shorter pages would reduce,
+   * such as the plan.
+   */
   public MemoryAccount fixed() {
     return fixed;
   }
 
-  /** Begins a batch of a scan and returns how many of the wanted rows it may have. */
+  /** Begins a scan batch and returns its row limit, which is at most {@code wantedRows}. */
   public int beginBatch(int wantedRows) {
     batchRows = Math.min(wantedRows, maxRows);
     return batchRows;
@@ -116,12 +120,15 @@ public final class QueryMemory {
     batchRows = Math.min(batchRows, rows);
   }
 
-  /** Begins a batch of rows gathered from many scanned ones; a restart would not shrink it. */
+  /**
+   * Begins a batch that is computed from many scanned batches. It never causes a restart, which
+   * would not shrink it.
+   */
   public void beginGatheredBatch() {
     batchRows = 0;
   }
 
-  /** Whether a query that the client can continue should end its page. */
+  /** Whether a paged query has retained enough memory that it should end its page. */
   public boolean isPageFull() {
     return retained.bytes >= pageBytes;
   }
@@ -157,7 +164,10 @@ public final class QueryMemory {
     return memory.scratchInts;
   }
 
-  /** Reserves memory that only saves time; false once the request has a page's worth of it. */
+  /**
+   * Tries to reserve memory for an optional cache. Returns false if the request's caches would
+   * exceed the page limit.
+   */
   public static boolean tryReserveCache(long bytes) {
     QueryMemory memory = current();
     if (bytes > memory.pageBytes - memory.cacheBytes) {
@@ -168,7 +178,7 @@ public final class QueryMemory {
     return true;
   }
 
-  /** One kind of memory. */
+  /** The account for one kind of memory, which forwards to the request's account. */
   private final class Share implements MemoryAccount {
     private final long restartBytes;
     private long bytes;

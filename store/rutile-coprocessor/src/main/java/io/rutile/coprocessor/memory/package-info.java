@@ -1,4 +1,4 @@
-/** How a request's buffers, batches and pages are kept within the store's memory quota. */
+/** Keeps a request's buffers, batches and pages within the store's memory quota. */
 @NullMarked
 package io.rutile.coprocessor.memory;
 

@@ -35,7 +35,7 @@ final class Automaton {
 
   private static final int MAX_CLASSES = 1 << 10;
 
-  /** The objects of a state, without its bits and its row of the table. */
+  /** The approximate memory of a state, excluding its bit set's words and its row of the table. */
   private static final int STATE_BYTES = 128;
 
   private final Program program;

@@ -152,7 +152,8 @@ class ClassParser extends Escapes {
   }
 
   /**
-   * Parses {@code [:name:]} or {@code [:^name:]}. Returns null for anything else: a nested class.
+   * Parses {@code [:name:]} or {@code [:^name:]}. Returns null otherwise, in which case the bracket
+   * opens a nested class.
    */
   private @Nullable CharacterClass posix() {
     int start = at;

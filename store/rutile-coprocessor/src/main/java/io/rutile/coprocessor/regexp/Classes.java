@@ -116,7 +116,7 @@ final class Classes {
       Arrays.stream(Character.UnicodeScript.values())
           .collect(Collectors.toMap(script -> plain(script.name()), script -> script));
 
-  /** Built on demand. The number of valid names bounds its size. */
+  /** Caches named classes. Only valid names are stored, which bounds its size. */
   private static final Map<String, CharacterClass> NAMED = new ConcurrentHashMap<>();
 
   private static final int WORD_CATEGORIES =

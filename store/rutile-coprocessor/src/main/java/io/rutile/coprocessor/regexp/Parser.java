@@ -35,7 +35,10 @@ final class Parser extends ClassParser {
     return classBytes;
   }
 
-  /** A Unicode class takes kilobytes for two characters of the pattern. */
+  /**
+   * Reserves memory for a character class. A two-character escape can expand to kilobytes of
+   * Unicode ranges.
+   */
   private Node reserved(Node node) {
     if (node instanceof OneOf(CharacterClass set)) {
       classBytes += (long) Integer.BYTES * set.ranges().length;
@@ -134,7 +137,7 @@ final class Parser extends ClassParser {
     return lazy == has(SWAP_GREED);
   }
 
-  /** {@code {2}}, {@code {2,}} or {@code {2,3}}. */
+  /** Parses a counted repetition: {@code {2}}, {@code {2,}} or {@code {2,3}}. */
   private void repeatCounted(List<Node> parts) throws RegexpException {
     Node part = repeated(parts);
     int start = at;

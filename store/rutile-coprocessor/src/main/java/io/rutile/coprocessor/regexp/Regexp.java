@@ -59,7 +59,7 @@ public final class Regexp {
     final int[] saved = new int[Math.multiplyExact(program.length(), positions)];
     int size;
 
-    /** For each step the last round in which it was reached. */
+    /** The last round in which each step was visited. */
     private final long[] reached = new long[program.length()];
 
     private long round;

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * This pays off for a scan of few columns, where decoding them for all rows is cheaper than keeping
  * the rows until a filter has run.
  *
- * <p>Consecutive v2 rows with the same shape are decoded together, column by column. Any other row
- * goes through {@link TableRows}, which supports all formats. So does the first row that lacks a
- * column, and the resulting default is reused for the others.
+ * <p>Consecutive v2 rows with the same layout are decoded together, column by column. Any other row
+ * falls back to {@link TableRows}, which supports all formats. The first row that lacks a column
+ * also falls back, and the resulting default is reused for later rows.
  *
  * <p>Owned by: the thread that runs the request.
  */
@@ -54,7 +54,7 @@ public final class DirectColumns implements RowSink {
   private final PackedRun run = new PackedRun();
   private final RowBlock block = new RowBlock();
 
-  /** The shape of the most recent rows. */
+  /** The layout of the most recent rows. */
   private PackedRow.Shape shape;
 
   private int size;
@@ -62,7 +62,7 @@ public final class DirectColumns implements RowSink {
 
   private final RowsInPlace one = new RowsInPlace();
 
-  /** Never returns to its pool, so only a scan that needs it takes one. */
+  /** Allocated lazily, because the buffer is never returned to its pool. */
   private @Nullable OffHeapBuffer oneRow;
 
   /**
@@ -135,7 +135,10 @@ public final class DirectColumns implements RowSink {
     decode(one);
   }
 
-  /** If a row is corrupt, those before it are kept: they may satisfy a limit. */
+  /**
+   * Decodes the rows. If one is corrupt, the preceding rows are kept, because they may satisfy a
+   * limit.
+   */
   @Override
   public void add(RowsInPlace rows) {
     int before = size;
@@ -187,8 +190,8 @@ public final class DirectColumns implements RowSink {
   }
 
   /**
-   * Returns the end of the run of same-shaped rows at {@code from}, or {@code from} if that row
-   * cannot be decoded directly.
+   * Returns the end of the run of rows with the same layout that starts at {@code from}, or {@code
+   * from} if that row cannot be decoded directly.
    */
   private int endOfRun(RowsInPlace rows, int from) {
     long[] values = rows.values();

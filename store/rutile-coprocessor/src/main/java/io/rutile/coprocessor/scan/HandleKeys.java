@@ -39,8 +39,8 @@ final class HandleKeys {
   }
 
   /**
-   * Rejects keys that are not row keys. They are sorted, so all share any common prefix of the
-   * first and the last.
+   * Throws if any key is not a row key. The keys are sorted, so if the first and last have the same
+   * prefix, the others need no check.
    */
   void check(RowsInPlace rows) {
     int end = rows.size() - 1;

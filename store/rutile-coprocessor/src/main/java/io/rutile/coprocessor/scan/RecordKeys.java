@@ -15,7 +15,8 @@ record RecordKeys(int keyspaceBytes, boolean numbered) {
   private static final int SECOND = TableKeys.PREFIX_BYTES - Long.BYTES;
 
   /**
-   * Rejects keys that are not row keys. Most have the previous key's prefix, and skip the check.
+   * Throws if any key is not a row key. A key with the same length and prefix as the previous one
+   * is not checked again.
    */
   void check(RowBlock block) {
     byte[] keys = block.keys();

@@ -15,9 +15,9 @@ public interface RowStore {
   BlockScanner open(boolean backward, boolean keyOnly, boolean commitTs);
 
   /**
-   * Locates a row for an index lookup. It may be in a different region than the index.
+   * Locates a row for an index lookup. The row may be in a different region than the index.
    *
-   * @param table the range of all its table's rows
+   * @param table the key range of the table's rows
    * @return null if the row cannot be read locally right now
    */
   default @Nullable Place placeOf(byte[] key, KeyRange table) {

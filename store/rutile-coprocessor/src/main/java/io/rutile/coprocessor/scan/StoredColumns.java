@@ -46,7 +46,7 @@ public final class StoredColumns {
 
   private static final byte KEY_PADDED = 8;
 
-  /** The memory per value: its form, its bounds, and its index in its row's shape. */
+  /** The memory per value: its form, its bounds, and its index in the row's layout. */
   private static final int CELL_BYTES = 1 + 3 * Integer.BYTES;
 
   private final List<FieldType> types;

@@ -25,7 +25,7 @@ public final class TableRanges {
   }
 
   /**
-   * Refuses a range that is empty or not within tables.
+   * Throws if the range is empty or its bounds are not table keys.
    *
    * @param keyPrefix see {@link RowStore#keyPrefix}
    */
@@ -63,8 +63,8 @@ public final class TableRanges {
   }
 
   /**
-   * Whether {@code end} is the next key of the same length, so that {@code start} is the only key
-   * if all have one length.
+   * Whether the range's end is the next key of the same length as its start. If all keys have that
+   * length, the range holds only its start.
    */
   public static boolean isOneFixedLengthKey(KeyRange range) {
     byte[] start = range.start();

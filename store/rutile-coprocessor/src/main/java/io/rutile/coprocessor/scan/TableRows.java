@@ -28,10 +28,12 @@ import org.jspecify.annotations.Nullable;
 public final class TableRows implements RowReader {
   private static final int VAR_INT = 8;
 
-  /** The most columns for which decoding them all is cheaper than keeping the rows. */
+  /** The maximum number of columns for which decoding them all is cheaper than keeping the rows. */
   private static final int DIRECT_MAX = Threshold.of(8);
 
-  /** How many of those may be decimals, which cost an object each. */
+  /**
+   * The maximum number of decimal columns to decode directly, since each value allocates an object.
+   */
   private static final int DIRECT_DECIMALS_MAX = Threshold.of(2);
 
   private final TableScan scan;
@@ -53,7 +55,7 @@ public final class TableRows implements RowReader {
   private final int commitTsColumn;
   private final RecordKeys keys;
 
-  /** Each row's shape, if all rows are in format v2. */
+  /** Each row's layout, if all rows are in format v2. */
   private PackedRow.Shape[] shapes = {};
 
   /**
@@ -119,8 +121,8 @@ public final class TableRows implements RowReader {
   }
 
   /**
-   * Returns a decoder that does not copy rows. It takes over this reader. Null if the columns are
-   * too many or of unsupported types.
+   * Returns a decoder that does not copy rows and takes ownership of this reader, or null if there
+   * are too many columns or any has an unsupported type.
    */
   public @Nullable DirectColumns direct(EvalContext context) {
     if (schema.isEmpty()
@@ -141,7 +143,10 @@ public final class TableRows implements RowReader {
     return new DirectColumns(context, this, packed, kinds, new HandleKeys(keyPrefix));
   }
 
-  /** Reads the column from row keys; null unless it belongs to a clustered primary key. */
+  /**
+   * Returns a reader of the column from row keys, or null if the column is not part of a clustered
+   * primary key.
+   */
   @Nullable ClusteredKeys clustered(int column) {
     for (int index = 0; index < primary.length; index++) {
       if (primary[index] == column) {
@@ -189,8 +194,8 @@ public final class TableRows implements RowReader {
   }
 
   /**
-   * A v2 row's header locates all its columns, and most rows share one, so their values are located
-   * lazily, by column.
+   * Locates the values in a block. If all rows are in format v2, each column is located lazily on
+   * first use, because a row's header locates all its columns and most rows have the same header.
    */
   @Override
   public void locate(RowBlock block) {

@@ -15,7 +15,7 @@ import java.nio.ByteOrder;
  * <p>Owned by: the thread that runs the request.
  */
 final class CountSketch {
-  /** A counter in the sketch and in its message. */
+  /** The memory per counter, including its copy in the protobuf message. */
   private static final int COUNTER_BYTES = 3 * Integer.BYTES;
 
   private static final int ROW_BYTES = 128;

@@ -13,7 +13,7 @@ import org.agrona.collections.LongHashSet;
  * <p>Owned by: the thread that runs the request.
  */
 final class DistinctSketch {
-  /** A hash in the set and in its message. */
+  /** The memory per hash, including its copy in the protobuf message. */
   private static final int HASH_BYTES = 64;
 
   private final MemoryAccount memory = QueryMemory.current().retained();
@@ -32,7 +32,10 @@ final class DistinctSketch {
     add(lastHash);
   }
 
-  /** Adds the last value once more. That only matters to a set that is still too large. */
+  /**
+   * Adds the previous value again, without rehashing it. This has an effect only while the set
+   * exceeds its maximum size.
+   */
   void addAgain() {
     if (hashes.size() > size) {
       add(lastHash);

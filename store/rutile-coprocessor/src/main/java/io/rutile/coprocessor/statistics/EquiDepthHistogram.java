@@ -16,7 +16,7 @@ import java.util.List;
  * <p>Owned by: the thread that runs the request.
  */
 final class EquiDepthHistogram {
-  /** The objects of a bucket and of its message. */
+  /** The object overhead per bucket, including its protobuf message. */
   private static final int BUCKET_BYTES = 256;
 
   private final MemoryAccount memory = QueryMemory.current().retained();

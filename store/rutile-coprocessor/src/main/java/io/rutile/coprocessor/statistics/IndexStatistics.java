@@ -82,7 +82,7 @@ final class IndexStatistics {
     return depth <= 0 || width <= 0 ? null : new CountSketch(depth, width);
   }
 
-  /** Reads all entries. */
+  /** Scans all entries in the ranges and returns their statistics. */
   static AnalyzeIndexResp collect(
       AnalyzeIndexReq request,
       boolean commonHandle,

@@ -22,7 +22,7 @@ public final class Calendar {
     return (year & 3) == 0 && (year % 100 != 0 || year % 400 == 0);
   }
 
-  /** 31 for month 0. */
+  /** Returns the number of days in the month, or 31 for month 0. */
   public static int lastDay(long year, long month) {
     return switch ((int) month) {
       case 4, 6, 9, 11 -> 30;

@@ -221,7 +221,7 @@ public final class Decimal implements Comparable<Decimal> {
     return Math.max(1, integer + fractionDigits);
   }
 
-  /** Ten to this power, at most 18. */
+  /** Returns 10^{@code exponent}. The exponent must be at most 18. */
   static long power(int exponent) {
     return POWERS[exponent];
   }

@@ -305,7 +305,7 @@ final class DecimalWords {
     }
   }
 
-  /** The divisor must not be zero. */
+  /** Returns the quotient. The divisor must not be zero. */
   static Decimal divide(Decimal left, Decimal right, int increment) {
     int shown = Math.min(left.resultFraction() + increment, MAX_FRACTION);
     if (left.isZero()) {
@@ -366,7 +366,7 @@ final class DecimalWords {
     return true;
   }
 
-  /** The divisor must not be zero. */
+  /** Returns the remainder. The divisor must not be zero. */
   static Decimal remainder(Decimal left, Decimal right) {
     int shown = Math.max(left.resultFraction(), right.resultFraction());
     if (left.isZero()) {

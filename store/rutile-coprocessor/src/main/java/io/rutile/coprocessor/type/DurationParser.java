@@ -76,7 +76,10 @@ final class DurationParser {
     return time == Times.INVALID ? Durations.INVALID : Durations.of(time);
   }
 
-  /** 12 or 14 digits, or three groups of digits and then a {@code T} or a blank. */
+  /**
+   * Whether the text starts like a datetime: 12 or 14 digits, or three groups of digits followed by
+   * a {@code T} or a space.
+   */
   private boolean looksLikeTime() {
     int digits = skipDigits();
     if (digits == 12 || digits == 14) {
@@ -90,7 +93,7 @@ final class DurationParser {
         && (skip('T') || skip(' '));
   }
 
-  /** Hours, minutes and seconds. */
+  /** Reads the hours, minutes and seconds. Returns null if they are invalid. */
   private long @Nullable [] readParts() {
     int start = at;
     long days = readNumber();

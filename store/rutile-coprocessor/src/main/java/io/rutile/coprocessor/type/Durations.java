@@ -53,7 +53,10 @@ public final class Durations {
     return fits ? pack(rounded, digits) : INVALID;
   }
 
-  /** INVALID for minutes and seconds above 59, TOO_LARGE for too many hours. */
+  /**
+   * Creates a duration. Returns INVALID if the minutes or seconds exceed 59, and TOO_LARGE if there
+   * are too many hours.
+   */
   public static long of(
       boolean negative, long hours, long minutes, long seconds, long nanos, int fsp) {
     if (minutes > 59 || seconds > 59) {
@@ -66,7 +69,7 @@ public final class Durations {
     return ofNanos(negative ? -total : total, fsp);
   }
 
-  /** 838:59:59 or -838:59:59. */
+  /** Returns 838:59:59, or -838:59:59 if {@code negative}. */
   public static long longest(boolean negative, int fsp) {
     return pack(negative ? -MAX_NANOS : MAX_NANOS, Math.max(fsp, 0));
   }

@@ -137,7 +137,7 @@ public final class Json implements Comparable<Json> {
     return new Json(type, data, from + 1, valueEnd(type, data, from + 1, to), 1);
   }
 
-  /** A view of a new document that {@link JsonBuilder} or a method here wrote. */
+  /** Wraps a newly built document without validating it. */
   static Json built(byte[] document) {
     return new Json(Type.of(document[0]), document, 1, document.length, 1);
   }

@@ -26,7 +26,7 @@ public final class JsonBuilder {
     if (size >= Integer.MAX_VALUE - 8) {
       throw new EvalException(EvalException.UNKNOWN, "A JSON document is too large");
     }
-    QueryMemory.reserveScratch(2 * size); // callers copy the document once more
+    QueryMemory.reserveScratch(2 * size); // Doubled, because callers copy the document once more.
     document = new byte[1 + (int) size];
     document[0] = (byte) type;
     INT.set(document, 1, count);

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads a path's text.
+ * Parses a JSON path.
  *
  * <pre>
  * path  = '$' leg*
@@ -16,8 +16,8 @@ import java.util.List;
  * index = number | 'last' [ '-' number ]
  * </pre>
  *
- * Spaces and tabs may stand before {@code $}, around legs and inside of brackets. A path does not
- * end with {@code **}.
+ * Spaces and tabs may appear before {@code $}, around legs and inside brackets. A path must not end
+ * with {@code **}.
  */
 final class JsonPathParser {
   private static final long LARGEST_INDEX = 0xFFFF_FFFFL;

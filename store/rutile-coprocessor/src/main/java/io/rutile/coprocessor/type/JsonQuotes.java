@@ -84,7 +84,7 @@ public final class JsonQuotes {
           return character;
         }
       } catch (NumberFormatException e) {
-        // Refused below.
+        // Rejected below.
       }
     }
     throw new EvalException(EvalException.UNKNOWN, "Invalid unicode escape sequence");

@@ -37,7 +37,10 @@ final class ShortestDecimal {
     return shortest.round(ONE_DIGIT).stripTrailingZeros();
   }
 
-  /** An n-bit fraction has n decimal digits and ends in 5, so one more bit than digits is a tie. */
+  /**
+   * Rounds a tie away from zero. A fraction with n bits has n decimal digits and ends in 5, so the
+   * value is a tie if it has one more fractional bit than {@code shortest} has fractional digits.
+   */
   private static BigDecimal halfUp(BigDecimal shortest, double value) {
     int digits = shortest.scale();
     boolean halfway = digits >= 0 && Math.scalb(Math.abs(value), digits + 1) % 2 == 1;

@@ -7,7 +7,7 @@ import io.rutile.coprocessor.eval.Zone;
 
 /**
  * Date and time arithmetic. A failed operation returns {@link Times#INVALID}. The methods for
- * intervals also report the error to the context, since their reasons differ.
+ * intervals also report the error to the context, because they can fail for several reasons.
  */
 public final class TimeMath {
   private static final long DAY = 86_400;
@@ -144,7 +144,10 @@ public final class TimeMath {
     return Times.check(context, parts, MysqlType.DATE, 0);
   }
 
-  /** Midnight on the last day of the month. For day 0, the result is a TIMESTAMP, as with sums. */
+  /**
+   * Returns midnight on the last day of the month. If the day is 0, the result is a TIMESTAMP, as
+   * for {@link #add}.
+   */
   public static long lastDay(long time) {
     long day = Calendar.lastDay(Times.year(time), Times.month(time));
     long[] parts = {Times.year(time), Times.month(time), day, 0, 0, 0, 0};

@@ -36,16 +36,14 @@ public final class Times {
   private static final int TIMESTAMP_BITS = 1;
   private static final int DATE_SHIFT = 41;
 
-  /** Day 31 of month 15. */
+  /** The date bits of an out-of-range date: day 31 of month 15. */
   private static final long NO_DATE = 15 << 5 | 31;
 
   private static final long CLOCK_BITS = 0x1ffffL << 24;
   private static final long LAST_TIMESTAMP = Integer.MAX_VALUE;
 
-  /** Seconds. */
   private static final long DAY = 86_400;
 
-  /** Microseconds. */
   static final long SECOND = 1_000_000;
 
   private static final long[] POWERS = {1, 10, 100, 1_000, 10_000, 100_000, SECOND};

@@ -22,7 +22,7 @@ public final class Column {
   private static final int FIRST_CAPACITY = Threshold.of(32);
   private static final int FIRST_BYTES = Threshold.of(256);
 
-  /** A decimal of usual length, and the reference to it. */
+  /** The approximate memory of a typical decimal, including the reference to it. */
   private static final int DECIMAL_BYTES = 64;
 
   private final EvalType type;
@@ -207,7 +207,7 @@ public final class Column {
    */
   public void resize(int rows) {
     if (rows > nulls.length) {
-      // A scan that reads through an iterator adds one row at a time.
+      // Grow geometrically, because a scan that reads through an iterator adds one row at a time.
       grow(Math.max(rows, 2 * nulls.length));
     }
     size = rows;
@@ -276,7 +276,7 @@ public final class Column {
     }
   }
 
-  /** A value of ENUM or SET: its number, and its name. */
+  /** Appends an ENUM or SET value, given its number and its name. */
   public void appendNamed(long value, byte[] name) {
     appendBytes(name);
     longs[size - 1] = value;
@@ -330,7 +330,10 @@ public final class Column {
     size = count;
   }
 
-  /** A retained column of the first {@code count} of these rows, in any order. Frees this one. */
+  /**
+   * Returns a new retained column with the first {@code count} of the given rows, which may be in
+   * any order, and frees this column.
+   */
   public Column compact(int[] rows, int count) {
     Column kept = retained(type);
     for (int i = 0; i < count; i++) {
@@ -380,7 +383,11 @@ public final class Column {
       return;
     }
     if (isConstant()) {
-      bytes = new byte[(int) length]; // its one value is in memory already, in the plan or a row
+      bytes =
+          new byte
+              [(int)
+                  length]; // Not reserved, because the value is already accounted for in the plan
+                           // or a row.
     } else {
       bytes = memory.ensureCapacity(bytes, start + length);
       reservedBytes += bytes.length - capacity;

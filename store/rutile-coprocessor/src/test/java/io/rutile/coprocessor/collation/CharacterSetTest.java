@@ -10,7 +10,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Unmappable and one-way characters are converted as in TiKV. */
+/**
+ * Checks that unmappable characters, and those that encode but do not decode, are handled as in
+ * TiKV.
+ */
 class CharacterSetTest {
   @ParameterizedTest
   @CsvSource({

@@ -20,7 +20,7 @@ interface CorpusValue {
     return text;
   }
 
-  /** Returns the notation of a type. */
+  /** Returns the parser and printer for a type. */
   static CorpusValue of(FieldType type) {
     return switch (type.evalType()) {
       case INT -> new PlainValues.Int();

@@ -47,9 +47,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Random plans over a changing table of integers, against an evaluator that takes one row at a
- * time. Several {@linkplain TidbModel TiDB sessions} with random limits run each plan, and share a
- * result cache.
+ * Runs random plans over a changing table of integers, and compares the results with a
+ * row-at-a-time evaluator. Several {@linkplain TidbModel TiDB sessions} with random limits run each
+ * plan, and share a result cache.
  */
 class RandomPlansTest {
   private static final int PLANS = 40;
@@ -137,12 +137,12 @@ class RandomPlansTest {
     /** Whether the order of the rows is known. */
     private boolean ordered = true;
 
-    /** Whether a step so far limits, sorts or aggregates. */
+    /** Whether the plan so far has a limit, sort or aggregation. */
     private boolean gathers;
 
     /**
-     * How TiDB combines partial results. Null if another step follows a limit, sort or aggregation.
-     * TiDB sends no such plan, so the test runs it without paging or key limits.
+     * How TiDB combines partial results. Null if another executor follows a limit, sort or
+     * aggregation. TiDB sends no such plan, so the test runs it without paging or key limits.
      */
     private @Nullable UnaryOperator<List<@Nullable Long[]>> merge = UnaryOperator.identity();
 
@@ -255,7 +255,8 @@ class RandomPlansTest {
       List<Formula> inputs = formulas(3);
       Aggregation.Builder aggregation = Aggregation.newBuilder();
       keys.forEach(key -> aggregation.addGroupBy(key.expr()));
-      // A count is unsigned, unlike every other value here.
+      // Use COUNT only in the last executor, because its result is unsigned, unlike every other
+      // value here.
       boolean counts = stepsLeft == 1;
       List<ExprType> functions =
           List.of(counts ? ExprType.Count : ExprType.Max, ExprType.Max, ExprType.Min);
@@ -289,7 +290,10 @@ class RandomPlansTest {
       gather(partial -> mergeGroups(partial, counts));
     }
 
-    /** Rows are a count or a maximum, a maximum, a minimum, and the group's key. */
+    /**
+     * Merges partial aggregation rows. Their columns are COUNT or MAX, then MAX, MIN and the group
+     * key.
+     */
     private static List<@Nullable Long[]> mergeGroups(
         List<@Nullable Long[]> partial, boolean counts) {
       Map<List<@Nullable Long>, List<@Nullable Long[]>> groups = new LinkedHashMap<>();
@@ -415,7 +419,8 @@ class RandomPlansTest {
 
     void check(TidbModel tidb, TidbModel.Session session, long readTs, List<KeyRange> ranges) {
       List<SelectResponse> responses = tidb.select(session, request.build(), readTs, ranges);
-      // A weak read may or may not see a commit whose lock remains, but it fills the cache.
+      // A weak read may or may not see a commit whose lock remains, so its result is not checked.
+      // It still fills the cache.
       if (responses == null || session.weak()) {
         return;
       }

@@ -24,8 +24,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TiDB's side of a coprocessor request: paging, the key limit, batched tasks and the result cache.
- * It keeps TiDB's quirks, because the store must give right results despite them.
+ * Models TiDB's side of a coprocessor request: paging, the key limit, batched tasks and the result
+ * cache. It keeps TiDB's quirks, because the store must return correct results despite them.
  */
 final class TidbModel {
   /**
@@ -60,7 +60,10 @@ final class TidbModel {
           : new Session(0, 0, 0, collects, false, weak);
     }
 
-    /** Powers of two often coincide with the end of a batch. */
+    /**
+     * Returns a random limit or 0. Prefers powers of two, which often coincide with the end of a
+     * batch.
+     */
     private static int limit(Random random, int oneIn, int bound) {
       if (random.nextInt(oneIn) > 0) {
         return 0;
@@ -70,7 +73,10 @@ final class TidbModel {
     }
   }
 
-  /** Excludes the page size, the key limit and the isolation level. */
+  /**
+   * The key of TiDB's result cache. It excludes the page size, the key limit and the isolation
+   * level.
+   */
   private record CacheKey(
       ByteString plan, List<io.rutile.proto.coprocessor.KeyRange> ranges, boolean paged) {}
 

@@ -261,7 +261,7 @@ class QueryMemoryTest {
   private static void assertAllocatesWithinQuota(Executor selection) {
     ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     DAGRequest.Builder plan = plan(selection).setFlags(EvalContext.TRUNCATE_AS_WARNING);
-    ids(plan, table(1, 4), LARGE_PAGE); // loads classes
+    ids(plan, table(1, 4), LARGE_PAGE); // Warm-up run, to load classes.
     long before = threads.getCurrentThreadAllocatedBytes();
     ids(plan, table(1, 4), LARGE_PAGE);
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(QUOTA_BYTES);
@@ -335,7 +335,7 @@ class QueryMemoryTest {
     return AnalyzeColumnsReq.newBuilder().addColumnsInfo(column(2, MysqlType.BLOB));
   }
 
-  /** The blobs ascend with the ids. */
+  /** Creates a table whose blobs sort in ID order. */
   private static MemoryRows table(int rows, int valueBytes) {
     return table(rows, _ -> valueBytes);
   }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Each range is one key, and its files take 100 MB. */
+/** In these tests, each range is a single key whose SST files take 100 MB. */
 class CompactionSchedulerTest {
   private static final long FILE_BYTES = 100L << 20;
   private static final int REPLICAS = 3;

@@ -197,7 +197,7 @@ class LocalCollectionTest {
     first.close();
 
     metrics = new MetricRegistry();
-    appliedIndex++; // the new leader's empty entry
+    appliedIndex++; // A new leader appends an empty entry.
     GcWorker second = start(settings(true, NEVER));
     poll(VersionHistory.END_TS + 1);
     assertThat(sample("tikv_gcworker_gc_keys", "total")).isZero();
@@ -351,7 +351,7 @@ class LocalCollectionTest {
     worker.close();
   }
 
-  /** Sum of the samples of that name with that label value. */
+  /** Returns the sum of the metric's samples that have the given label value. */
   private double sample(String name, String label) {
     return new String(metrics.scrape(), StandardCharsets.UTF_8)
         .lines()

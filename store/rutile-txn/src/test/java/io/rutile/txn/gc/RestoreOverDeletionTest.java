@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * versions that were restored afterwards.
  */
 class RestoreOverDeletionTest {
-  /** Enough for a range tombstone. */
+  /** Enough rows for their deletion to use a range tombstone. */
   private static final int ROWS = 5000;
 
   private static final byte[] PUT = new Write(WriteType.PUT, 1, new byte[1]).encode();

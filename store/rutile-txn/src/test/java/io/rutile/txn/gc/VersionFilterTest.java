@@ -100,7 +100,7 @@ class VersionFilterTest {
           assertThat(history.readFrom(safePoint)).as("safe point %s", safePoint).isEqualTo(before);
           history.checkNoOrphans();
           if (random.nextInt(4) == 0) {
-            reports.waiting.clear(); // a crash
+            reports.waiting.clear(); // Simulates a crash, which loses the queued reports.
           } else if (random.nextBoolean()) {
             reports.process(random);
             assertThat(history.readFrom(safePoint)).as("reports").isEqualTo(before);

@@ -123,7 +123,7 @@ final class VersionHistory implements AutoCloseable {
     return views;
   }
 
-  /** Records that a sweep at that safe point would remove. */
+  /** Returns the number of records that a sweep at this safe point would remove. */
   long garbageAt(long safePoint) {
     try (RegionSnapshot snapshot = snapshot()) {
       return VersionSweep.next(

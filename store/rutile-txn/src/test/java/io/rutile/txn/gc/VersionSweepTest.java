@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Sweeps random histories: visible versions stay, all others go, and the forecast is exact. */
+/**
+ * Sweeps random histories, and checks that visible versions are kept, all others are removed, and
+ * the forecast of new garbage is exact.
+ */
 class VersionSweepTest {
   @Seeds(40)
   void sweepsRemoveAllGarbageAndPreserveReadsFromTheSafePoint(long seed) {

@@ -48,7 +48,7 @@ class BackgroundQuotaTest {
     clock.advanceNanos(5 * MILLI);
   }
 
-  /** Returns the most steps that were admitted at once. */
+  /** Runs the simulation and returns the maximum number of steps that were admitted at once. */
   private int runSeconds(int seconds) {
     int max = 0;
     ran.clear();

@@ -94,7 +94,8 @@ class ResourceGroupsTest {
   }
 
   /**
-   * The last part of the request source decides. A group without a list uses the default group's.
+   * The last component of the request source determines the job type. A group without background
+   * settings uses those of the default group.
    */
   @ParameterizedTest
   @CsvSource({

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A reader that steps through the keys of a large command must match one reader per key. */
+/**
+ * Checks that one reader that steps through the keys of a large command returns the same results as
+ * a separate reader per key.
+ */
 class ForwardPassTest {
   private static final int KEYS = 3_000;
   private static final int LAST_TS = 200;

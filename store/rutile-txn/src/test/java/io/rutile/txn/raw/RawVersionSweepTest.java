@@ -27,7 +27,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Sweeps random versions of raw keys: old versions go, and the newest of each key is unchanged. */
+/**
+ * Sweeps random versions of raw keys, and checks that old versions are removed and the newest
+ * version of each key is unchanged.
+ */
 class RawVersionSweepTest {
   private static final RegionContext CONTEXT = RegionContext.of(Context.getDefaultInstance());
   private static final long NOW_SECONDS = 1000;

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The work budget counts entries, however they are divided into ranges. */
+/** Checks that the work budget counts entries, regardless of how they are divided into ranges. */
 class RequestSnapshotTest {
   private static final int ROWS = 10_000;
 

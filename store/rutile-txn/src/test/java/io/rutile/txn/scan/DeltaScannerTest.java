@@ -80,7 +80,7 @@ class DeltaScannerTest {
     }
   }
 
-  /** An SST file with a version of every {@code step}th row. */
+  /** Writes an SST file with one version of every {@code step}th row. */
   private static void putFile(KvEngine engine, int rows, int step, long commitTs) {
     WriteBatch batch = engine.newWriteBatch();
     byte[] record = new Write(WriteType.PUT, commitTs - 1, new byte[100]).encode();

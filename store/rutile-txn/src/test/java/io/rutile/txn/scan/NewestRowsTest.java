@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A scan must return the same rows and errors as gets of all its keys. */
+/** Checks that a scan returns the same rows and errors as point gets of all its keys. */
 class NewestRowsTest {
   private static final int KEYS = 60;
   private static final long END_TS = 1000;
@@ -304,7 +304,10 @@ class NewestRowsTest {
     return found;
   }
 
-  /** If several versions are too new, each reader reports the first one that it finds. */
+  /**
+   * Formats an error without its conflict_commit_ts. If several versions are too new, each reader
+   * reports the first one that it finds.
+   */
   private static String text(TxnException refusal) {
     return refusal.getMessage().replaceAll("conflict_commit_ts: [1-9][0-9]*", "newer version");
   }

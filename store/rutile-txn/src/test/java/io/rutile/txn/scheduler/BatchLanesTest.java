@@ -70,8 +70,8 @@ class BatchLanesTest {
   }
 
   /**
-   * Returns the number of held proposals, after first passing a command that writes nothing through
-   * the single scheduler thread.
+   * Returns the number of held proposals. It first runs a command that writes nothing, so that the
+   * single scheduler thread has processed the earlier commands.
    */
   private int proposals() {
     TxnHeartBeatRequest unknown =

@@ -83,7 +83,9 @@ class ExtraRegionsTest {
     assertThat(opens("g", Context.newBuilder().setReplicaRead(true).build())).isFalse();
   }
 
-  /** The lock is not in the snapshot yet, and the transaction may commit below the read. */
+  /**
+   * The lock is not in the snapshot yet, and the transaction may commit below the read timestamp.
+   */
   @Test
   void aMemoryLockBlocksTheWholeRequestedRange() {
     store.raftKv().holdProposals();

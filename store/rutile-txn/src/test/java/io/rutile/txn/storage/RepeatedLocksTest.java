@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A row that is locked again and again but never changed. */
+/** Tests reads of a row that is locked repeatedly but never changed. */
 class RepeatedLocksTest extends PessimisticLockFixture {
   enum Locking {
     PESSIMISTIC,

@@ -79,7 +79,7 @@ class RequestMemoryTest {
     assertThat(error.getAbort()).contains("server.grpc-memory-pool-quota");
   }
 
-  /** A request releases its memory before it is answered. */
+  /** Waits for the response, and checks that the request has already released its memory. */
   private <T> T answerTo(CompletionStage<T> read) {
     T answer = await(read);
     assertThat(memory.usedBytes()).isZero();

@@ -74,7 +74,7 @@ public final class GcFixture {
     return KeyCodec.dataKey(KeyCodec.encode(key.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** A Put with a long value that commits at {@code startTs + 1}. */
+  /** Writes a Put with a long value that commits at {@code startTs + 1}. */
   public static void put(WriteBatch batch, byte[] row, long startTs, byte[] value) {
     batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row, startTs), value);
     commit(batch, row, new Write(WriteType.PUT, startTs, null));

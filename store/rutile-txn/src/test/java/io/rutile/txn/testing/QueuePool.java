@@ -6,7 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
 
-/** A pool without threads: tasks run one after the other on the thread that offers the first. */
+/**
+ * A pool without threads. Tasks run sequentially on the thread that submitted the first of them.
+ */
 public final class QueuePool implements TaskPool, Executor {
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private boolean running;

@@ -79,7 +79,7 @@ public final class SingleEngineKv implements RaftKv {
     this.end = end;
   }
 
-  /** From now on proposals wait for {@link #releaseProposals()}. */
+  /** Holds all further proposals until {@link #releaseProposals()}. */
   public synchronized void holdProposals() {
     holding = true;
   }
@@ -118,12 +118,16 @@ public final class SingleEngineKv implements RaftKv {
     nextFailure = failure;
   }
 
-  /** Every read of the next snapshot throws {@code error}, as a broken installation may. */
+  /**
+   * Makes every read of the next snapshot throw {@code error}, to simulate an unexpected JVM error.
+   */
   public void breakNextSnapshot(Error error) {
     nextReadError = error;
   }
 
-  /** Begins a new term: commands that took their snapshot before fail at their proposal. */
+  /**
+   * Starts a new term. Commands that took their snapshot in the old term fail when they propose.
+   */
   public synchronized void nextTerm() {
     term++;
   }
