@@ -345,7 +345,7 @@ public final class Column {
 
   private int next() {
     if (isConstant() && size > 0) {
-      throw new IllegalStateException("a constant has one value");
+      throw new IllegalStateException("cannot append a second value to a constant column");
     }
     if (size == nulls.length) {
       grow(size * 2);
@@ -387,7 +387,7 @@ public final class Column {
           new byte
               [(int)
                   length]; // Not reserved, because the value is already accounted for in the plan
-                           // or a row.
+      // or a row.
     } else {
       bytes = memory.ensureCapacity(bytes, start + length);
       reservedBytes += bytes.length - capacity;

@@ -83,7 +83,7 @@ class GcWorkerTest {
     timers.advanceNanos(Duration.ofSeconds(5).toNanos());
     long left = records();
     timers.advanceNanos(Duration.ofSeconds(60).toNanos());
-    assertThat(records()).as("all was done before").isEqualTo(left);
+    assertThat(records()).as("GC had already finished").isEqualTo(left);
     worker.close();
   }
 

@@ -86,7 +86,9 @@ class WaitReportsTest {
 
     int admitted = locks.waits().size();
     queueUp();
-    assertThat(locks.waits()).as("small locks are not held up").hasSize(admitted + WAITERS);
+    assertThat(locks.waits())
+        .as("waiters for small locks are still admitted")
+        .hasSize(admitted + WAITERS);
 
     timers.advanceNanos(2);
     assertThat(locks.waits()).hasSize(WAITERS);
@@ -105,7 +107,7 @@ class WaitReportsTest {
     expect(WAITERS, DeadlockRequestType.CleanUpWaitFor, FIRST_HOLDER);
     expect(2 * WAITERS, DeadlockRequestType.Detect, FIRST_HOLDER + CHANGES);
     timers.advanceNanos(TimeUnit.SECONDS.toNanos(1));
-    assertThat(reports).as("all have waited for too long").hasSize(4 * WAITERS);
+    assertThat(reports).as("all waiters have timed out").hasSize(4 * WAITERS);
     expect(3 * WAITERS, DeadlockRequestType.CleanUpWaitFor, FIRST_HOLDER + CHANGES);
   }
 

@@ -165,14 +165,14 @@ class BadTxnRequestTest {
             prewriting(prewrite(put()).setForUpdateTs(10).addPessimisticActionsValue(UNKNOWN)),
             "unknown pessimistic action"),
         bad(
-            "a bare check in a pessimistic transaction",
+            "CheckNotExists in a pessimistic transaction",
             prewriting(
                 prewrite(mutation(Op.CheckNotExists))
                     .setForUpdateTs(10)
                     .addPessimisticActions(PessimisticAction.SKIP_PESSIMISTIC_CHECK)),
             "CheckNotExists is not allowed in a pessimistic transaction"),
         bad(
-            "a shared lock that is to commit in one phase",
+            "a shared lock with 1PC",
             prewriting(
                 prewrite(mutation(Op.SharedLock))
                     .setForUpdateTs(10)
@@ -207,20 +207,20 @@ class BadTxnRequestTest {
             "lock in another region",
             locking(10, 10, mutation(Op.PessimisticLock).setKey(OUTSIDE)),
             "key_not_in_region"),
-        bad("flush of nothing", flushing(1), "request has no mutations"),
+        bad("flush without mutations", flushing(1), "request has no mutations"),
         bad("flush of generation 0", flushing(0, put()), "generation should be greater than 0"),
         bad(
             "flush of a shared lock",
             flushing(1, mutation(Op.SharedLock)),
             "SharedLock cannot be flushed"),
         bad("commit of start_ts 0", committing(0, 11, KEY), "start_ts must not be 0"),
-        bad("commit at its start", committing(10, 10, KEY), "InvalidTxnTso"),
-        bad("commit before its start", committing(10, 9, KEY), "InvalidTxnTso"),
+        bad("commit_ts equal to start_ts", committing(10, 10, KEY), "InvalidTxnTso"),
+        bad("commit_ts below start_ts", committing(10, 9, KEY), "InvalidTxnTso"),
         bad("commit in another region", committing(10, 11, OUTSIDE), "key_not_in_region"),
-        bad("resolution at its start", resolving(10, 10), "InvalidTxnTso"),
+        bad("resolve with commit_ts equal to start_ts", resolving(10, 10), "InvalidTxnTso"),
         bad("resolution of start_ts 0", resolving(0, 0), "start_ts must not be 0"),
         bad(
-            "status of a primary elsewhere",
+            "status of a primary in another region",
             txn ->
                 txn.checkTxnStatus(
                     CheckTxnStatusRequest.newBuilder()
@@ -232,7 +232,7 @@ class BadTxnRequestTest {
                         .build()),
             "key_not_in_region"),
         bad(
-            "heart beat of a primary elsewhere",
+            "heartbeat of a primary in another region",
             txn ->
                 txn.txnHeartBeat(
                     TxnHeartBeatRequest.newBuilder()
