@@ -52,8 +52,8 @@ class TrackerTest {
 
   private Tracker started(long queuedNanos, long snapshotNanos) {
     Tracker tracker = trackers.track(Context.getDefaultInstance());
-    clock.compute(
-        queuedNanos); // While the request is queued, the thread spends CPU time on other requests.
+    // While the request is queued, the thread spends CPU time on other requests.
+    clock.compute(queuedNanos);
     tracker.onDequeued();
     clock.idle(snapshotNanos);
     tracker.startProcessing();
