@@ -76,9 +76,8 @@ final class PartitionTopN extends Executor {
     }
     Batch.End end = batch.end();
     if (end == Batch.End.MORE && page > 0 && produced() + first.finished() >= page) {
-      end =
-          Batch.End
-              .PAGE; // The next request resumes after the rows read from the current partition.
+      // The next request resumes after the rows read from the current partition.
+      end = Batch.End.PAGE;
     }
     if (end != Batch.End.MORE) {
       first.finish();

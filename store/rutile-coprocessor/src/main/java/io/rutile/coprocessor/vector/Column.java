@@ -383,11 +383,8 @@ public final class Column {
       return;
     }
     if (isConstant()) {
-      bytes =
-          new byte
-              [(int)
-                  length]; // Not reserved, because the value is already accounted for in the plan
-      // or a row.
+      // Not reserved, because the value is already accounted for in the plan or a row.
+      bytes = new byte[(int) length];
     } else {
       bytes = memory.ensureCapacity(bytes, start + length);
       reservedBytes += bytes.length - capacity;

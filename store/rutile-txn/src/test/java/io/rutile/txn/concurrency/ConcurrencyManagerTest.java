@@ -39,8 +39,8 @@ class ConcurrencyManagerTest {
     manager.updateMaxTs(20, false);
     manager.updateMaxTs(15, false);
     manager.updateMaxTs(TimeStamp.MAX, false);
-    manager.updateMaxTs(
-        Long.MAX_VALUE, false); // TiDB 8 sends this timestamp when it adds an index.
+    // TiDB 8 sends this timestamp when it adds an index.
+    manager.updateMaxTs(Long.MAX_VALUE, false);
     assertThat(manager.maxTs()).isEqualTo(20);
   }
 
