@@ -2,6 +2,19 @@ package io.rutile.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.engine.api.RaftLog;
+import io.rutile.engine.api.Cf;
+import io.rutile.region.WriteBatchData;
+import io.rutile.region.Applied;
+import io.rutile.region.Modify;
+import io.rutile.store.apply.WriteFlags;
+import io.rutile.store.apply.FlashbackRules;
+import io.rutile.proto.eraftpb.EntryType;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.RaftCmdRequest;
+import java.util.concurrent.CompletionStage;
+import java.util.ArrayList;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
@@ -136,6 +149,85 @@ class MixedClusterSimTest {
       cluster.stop(tikv);
       cluster.pd().setState(cluster.storeId(tikv), StoreState.Tombstone);
       assertThat(scrub(cluster).regions()).as("after TiKV's removal").isOne();
+    }
+  }
+
+  private static CompletionStage<Void> setFlashback(SimCluster cluster, long startTs) {
+    RegionHeartbeatRequest region = ReplicationTest.where(cluster, "z");
+    return cluster
+        .store(cluster.indexOf(region.getLeader().getStoreId()))
+        .setFlashback(SimClient.context(region), startTs);
+  }
+
+  /** The commands in the log of the region that holds "z". */
+  private static List<RaftCmdRequest> commands(SimCluster cluster) throws Exception {
+    long regionId = ReplicationTest.where(cluster, "z").getRegion().getId();
+    RaftLog log = cluster.log(TIKV);
+    List<RaftCmdRequest> commands = new ArrayList<>();
+    for (long index = log.firstIndex(regionId); index <= log.lastIndex(regionId); index++) {
+      Entry entry = Entry.parseFrom(log.entry(regionId, index));
+      if (entry.getEntryType() == EntryType.EntryNormal && !entry.getData().isEmpty()) {
+        commands.add(RaftCmdRequest.parseFrom(entry.getData()));
+      }
+    }
+    return commands;
+  }
+
+  /** TiKV applies an entry only if its flashback flag matches the state of its region. */
+  private static void assertTikvAccepts(List<RaftCmdRequest> commands) {
+    boolean inFlashback = false;
+    for (RaftCmdRequest command : commands) {
+      AdminCmdType type = command.getAdminRequest().getCmdType();
+      if (FlashbackRules.changesState(type)) {
+        inFlashback = type == AdminCmdType.PrepareFlashback;
+      } else {
+        assertThat((command.getHeader().getFlags() & WriteFlags.FLASHBACK) != 0)
+            .as("the flashback flag of %s", command)
+            .isEqualTo(inFlashback);
+      }
+    }
+  }
+
+  @Test
+  void tikvAcceptsAMergeThatCompletesDuringAFlashback() throws Exception {
+    try (SimCluster cluster = new SimCluster(8, 3, RaftstoreConfig.defaults(), directory)) {
+      MergeTest.splitInTwo(cluster);
+      long target = ReplicationTest.where(cluster, "z").getRegion().getId();
+      long source = ReplicationTest.where(cluster, "a").getRegion().getId();
+      long beforeMerge = cluster.log(TIKV).lastIndex(source);
+      MergeTest.orderMerge(cluster, "a", "z");
+      while (cluster.log(TIKV).lastIndex(source) == beforeMerge) {
+        cluster.step();
+      }
+
+      CompletionStage<Void> prepared = setFlashback(cluster, 100);
+      cluster.runNanos(10 * SECOND);
+
+      assertThat(prepared).isCompleted();
+      assertThat(ReplicationTest.where(cluster, "a").getRegion().getId()).isEqualTo(target);
+      assertTikvAccepts(commands(cluster));
+    }
+  }
+
+  @Test
+  void noFlashbackWriteFollowsTheEndOfItsFlashback() throws Exception {
+    try (SimCluster cluster = new SimCluster(9, 3, RaftstoreConfig.defaults(), directory)) {
+      MergeTest.splitInTwo(cluster);
+      var _ = setFlashback(cluster, 100);
+      cluster.runNanos(SECOND);
+      RegionHeartbeatRequest region = ReplicationTest.where(cluster, "z");
+      Store leader = cluster.store(cluster.indexOf(region.getLeader().getStoreId()));
+      Modify put = new Modify.Put(Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("old"));
+      WriteBatchData write = new WriteBatchData(List.of(put), WriteBatchData.DiskFull.NOT_ALLOWED, new WriteBatchData.Flags(false, true));
+
+      CompletionStage<Applied> early = leader.propose(SimClient.context(region), write);
+      var _ = setFlashback(cluster, 0);
+      CompletionStage<Applied> late = leader.propose(SimClient.context(region), write);
+      cluster.runNanos(SECOND);
+
+      assertThat(early).isCompleted();
+      assertThat(late).isCompletedExceptionally();
+      assertTikvAccepts(commands(cluster));
     }
   }
 }

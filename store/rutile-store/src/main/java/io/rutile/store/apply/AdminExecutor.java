@@ -88,7 +88,7 @@ final class AdminExecutor {
    */
   @Nullable RegionErrorException refusal(RaftRequestHeader header, AdminCmdType type) {
     Region current = region.image().region();
-    if (current.getIsInFlashback() && Epochs.isHeldByFlashback(type)) {
+    if (FlashbackRules.rejectsAdmin(current.getIsInFlashback(), type, header)) {
       return RegionErrors.flashbackInProgress(current.getId(), current.getFlashbackStartTs());
     }
     if (!Epochs.admits(Epochs.ruleOf(type), header.getRegionEpoch(), current.getRegionEpoch())) {

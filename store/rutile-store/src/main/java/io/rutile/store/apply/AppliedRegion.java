@@ -461,9 +461,10 @@ final class AppliedRegion implements EntryReader.Visitor {
 
   /** Why the region's state forbids the write, or null. */
   private @Nullable RegionErrorException refusal(long flags) {
-    boolean flashback = WriteFlags.isFlashback(flags);
-    if (inFlashback && !flashback) {
-      return RegionErrors.flashbackInProgress(image.id(), image.region().getFlashbackStartTs());
+    if (FlashbackRules.rejectsWrite(inFlashback, flags)) {
+      return inFlashback
+          ? RegionErrors.flashbackInProgress(image.id(), image.region().getFlashbackStartTs())
+          : RegionErrors.flashbackNotPrepared(image.id());
     }
     if (merging) {
       return RegionErrors.proposalInMergingMode(image.id());

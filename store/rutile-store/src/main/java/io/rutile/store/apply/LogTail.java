@@ -1,5 +1,6 @@
 package io.rutile.store.apply;
 
+import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -89,19 +90,20 @@ public final class LogTail implements EntryReader.Visitor {
             : PeerChanges.confChangeOf(entry).getContext());
     AdminRequest admin = reader.admin();
     if (admin != null) {
-      follow(admin, reader.header().getRegionEpoch());
+      follow(admin, reader.header());
     } else if (reader.version() >= minVersion
-        && (!region.getIsInFlashback() || WriteFlags.isFlashback(reader.flags()))) {
+        && !FlashbackRules.rejectsWrite(region.getIsInFlashback(), reader.flags())) {
       reader.visit(this);
     }
   }
 
-  private void follow(AdminRequest admin, RegionEpoch requested) {
+  private void follow(AdminRequest admin, RaftRequestHeader header) {
+    RegionEpoch requested = header.getRegionEpoch();
     AdminCmdType type = admin.getCmdType();
     Epochs.Rule rule = Epochs.ruleOf(type);
     if ((rule.checksVersion() && requested.getVersion() < minVersion)
         || (rule.checksConfVer() && requested.getConfVer() < minConfVer)
-        || (region.getIsInFlashback() && Epochs.isHeldByFlashback(type))) {
+        || FlashbackRules.rejectsAdmin(region.getIsInFlashback(), type, header)) {
       return;
     }
     if (rule.changesVersion()) {
@@ -110,7 +112,7 @@ public final class LogTail implements EntryReader.Visitor {
     if (rule.changesConfVer()) {
       minConfVer = requested.getConfVer() + 1;
     }
-    if (type == AdminCmdType.PrepareFlashback || type == AdminCmdType.FinishFlashback) {
+    if (FlashbackRules.changesState(type)) {
       region
           .setIsInFlashback(type == AdminCmdType.PrepareFlashback)
           .setFlashbackStartTs(admin.getPrepareFlashback().getStartTs());

@@ -6,7 +6,7 @@ import io.rutile.region.WriteBatchData;
 public final class WriteFlags {
   public static final long ONE_PC = 1;
 
-  private static final long FLASHBACK = 8;
+  public static final long FLASHBACK = 8;
 
   /**
    * Rutile's first release used this bit for flashback, and a replica may still run that release.
@@ -25,6 +25,10 @@ public final class WriteFlags {
 
   public static boolean isFlashback(long flags) {
     return (flags & (FLASHBACK | FIRST_FLASHBACK)) != 0;
+  }
+
+  static boolean isFlashbackFromTikv(long flags) {
+    return (flags & (FLASHBACK | FIRST_FLASHBACK)) == FLASHBACK;
   }
 
   static boolean areKnown(long flags) {

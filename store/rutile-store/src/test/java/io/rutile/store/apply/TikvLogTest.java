@@ -317,6 +317,44 @@ class TikvLogTest {
     }
   }
 
+  /** TiKV's leader proposes such a write, and leaves it to apply to reject. */
+  @Test
+  void tikvsFlashbackWriteIsRejectedOutsideAFlashback() throws Exception {
+    long index = restore(TABLE);
+    RaftCmdRequest.Builder write = write();
+    write.getHeaderBuilder().setFlags(WriteFlags.FLASHBACK);
+
+    apply(TABLE, List.of(entry(index + 1, write.build())));
+
+    assertThat(engine.get(Cf.DEFAULT, new byte[] {'z', 'w'})).isNull();
+  }
+
+  /** Only Rutile sets the header's term, and its earlier releases did not flag the command. */
+  @Test
+  void aRegionInFlashbackRejectsTikvsCommitMergeButNotRutiles() throws Exception {
+    for (long term : new long[] {0, 6}) {
+      long index = restore(TABLE);
+      Region target =
+          SnapshotFiles.dataOf(recording.snapshot(TABLE).head().getMessage().getSnapshot())
+              .getRegion();
+      RaftCmdRequest.Builder prepare = write().clearRequests();
+      prepare.getAdminRequestBuilder().setCmdType(AdminCmdType.PrepareFlashback);
+      RaftCmdRequest.Builder merge = write().clearRequests();
+      merge.getHeaderBuilder().setTerm(term);
+      merge
+          .getAdminRequestBuilder()
+          .setCmdType(AdminCmdType.CommitMerge)
+          .getCommitMergeBuilder()
+          .getSourceBuilder()
+          .setId(99)
+          .setStartKey(target.getEndKey());
+
+      apply(TABLE, List.of(entry(index + 1, prepare.build()), entry(index + 2, merge.build())));
+
+      assertThat(events.contains("merging region 99")).as("term " + term).isEqualTo(term != 0);
+    }
+  }
+
   private final class Listener implements ApplyListener {
     @Override
     public void hashComputed(long regionId, long peerId, long index, RegionHash hash) {
@@ -324,7 +362,9 @@ class TikvLogTest {
     }
 
     @Override
-    public void catchUp(long sourceId, long targetId, long commit, List<Entry> entries) {}
+    public void catchUp(long sourceId, long targetId, long commit, List<Entry> entries) {
+ events.add("merging region " + sourceId);
+}
 
     @Override
     public void dataMissing(long regionId) {

@@ -1,5 +1,6 @@
 package io.rutile.store.peer.admin;
 
+import io.rutile.store.apply.FlashbackRules;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
@@ -47,8 +48,8 @@ public final class AdminProposer {
       return error;
     }
 
-    if (rule.changesVersion()) {
-      // These writes arrived first, and would fail the epoch check if they followed the command.
+    if (rule.changesVersion() || command.getCmdType() == AdminCmdType.FinishFlashback) {
+      // These writes arrived first, and would be rejected if they followed the command.
       requests.flushWrites();
     }
     try {
@@ -88,6 +89,9 @@ public final class AdminProposer {
     Region region = replica.image().region();
     if (region.getIsInFlashback() && Epochs.isHeldByFlashback(type)) {
       return RegionErrors.flashbackInProgress(region.getId(), region.getFlashbackStartTs());
+    }
+    if (!FlashbackRules.changesState(type) && replica.adminProposals().isFlashbackChanging()) {
+      return RegionErrors.serverIsBusy("a flashback of the region is beginning or ending");
     }
     boolean held = Epochs.isHeldByFlashback(type) || type == AdminCmdType.CompactLog;
     RegionErrorException still = held ? replica.store().standstill().refusal() : null;

@@ -1,5 +1,6 @@
 package io.rutile.store.peer.log;
 
+import io.rutile.store.apply.WriteFlags;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
@@ -23,7 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdminProposals {
   private record InFlight(
-      long index, long term, Epochs.Rule rule, @Nullable Consumer<AdminOutcome> done) {}
+      long index, long term, AdminCmdType type, @Nullable Consumer<AdminOutcome> done) {
+    Epochs.Rule rule() {
+      return Epochs.ruleOf(type);
+    }
+  }
 
   private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
 
@@ -65,14 +70,15 @@ public final class AdminProposals {
                 .setRegionId(image.id())
                 .setPeer(image.self())
                 .setRegionEpoch(image.epoch())
-                .setTerm(replica.node().term()))
+                .setTerm(replica.node().term())
+                .setFlags(image.region().getIsInFlashback() ? WriteFlags.FLASHBACK : 0))
         .setAdminRequest(command)
         .build()
         .toByteString();
   }
 
   private void onProposed(long index, AdminCmdType type, @Nullable Consumer<AdminOutcome> done) {
-    inFlight.add(new InFlight(index, replica.node().term(), Epochs.ruleOf(type), done));
+    inFlight.add(new InFlight(index, replica.node().term(), type, done));
     replica.store().metrics().adminCommand(type);
     replica.markDirty();
   }
@@ -88,6 +94,15 @@ public final class AdminProposals {
       }
     }
     return false;
+  }
+
+  /** Whether a command in flight will begin or end a flashback. */
+  public boolean isFlashbackChanging() {
+    AdminCmdType change =
+        replica.image().region().getIsInFlashback()
+            ? AdminCmdType.FinishFlashback
+            : AdminCmdType.PrepareFlashback;
+    return inFlight.stream().anyMatch(command -> command.type() == change);
   }
 
   public boolean hasInFlight() {

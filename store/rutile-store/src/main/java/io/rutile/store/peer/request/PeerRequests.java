@@ -84,7 +84,10 @@ public final class PeerRequests {
     RegionErrorException error = replica.check(request.context());
     if (error == null) {
       boolean flashback = WriteFlags.isFlashback(request.flags());
-      error = RequestChecks.flashback(image, flashback);
+      error =
+          flashback && replica.adminProposals().isFlashbackChanging()
+              ? RegionErrors.flashbackNotPrepared(image.id())
+              : RequestChecks.flashback(image, flashback);
     }
     if (error == null && replica.isRecovering()) {
       error = RegionErrors.recoveryInProgress(image.id());
