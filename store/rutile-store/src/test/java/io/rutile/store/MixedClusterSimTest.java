@@ -2,33 +2,33 @@ package io.rutile.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.Cf;
-import io.rutile.region.WriteBatchData;
-import io.rutile.region.Applied;
-import io.rutile.region.Modify;
-import io.rutile.store.apply.WriteFlags;
-import io.rutile.store.apply.FlashbackRules;
-import io.rutile.proto.eraftpb.EntryType;
-import io.rutile.proto.eraftpb.Entry;
-import io.rutile.proto.raftcmdpb.AdminCmdType;
-import io.rutile.proto.raftcmdpb.RaftCmdRequest;
-import java.util.concurrent.CompletionStage;
-import java.util.ArrayList;
+import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.RaftCmdRequest;
+import io.rutile.region.Applied;
+import io.rutile.region.Modify;
+import io.rutile.region.WriteBatchData;
+import io.rutile.store.apply.FlashbackRules;
+import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.ScrubStatus;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -218,7 +218,11 @@ class MixedClusterSimTest {
       RegionHeartbeatRequest region = ReplicationTest.where(cluster, "z");
       Store leader = cluster.store(cluster.indexOf(region.getLeader().getStoreId()));
       Modify put = new Modify.Put(Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("old"));
-      WriteBatchData write = new WriteBatchData(List.of(put), WriteBatchData.DiskFull.NOT_ALLOWED, new WriteBatchData.Flags(false, true));
+      WriteBatchData write =
+          new WriteBatchData(
+              List.of(put),
+              WriteBatchData.DiskFull.NOT_ALLOWED,
+              new WriteBatchData.Flags(false, true));
 
       CompletionStage<Applied> early = leader.propose(SimClient.context(region), write);
       var _ = setFlashback(cluster, 0);

@@ -12,6 +12,9 @@ public final class MixedCluster {
   /** The first TiKV release whose compatibility has not been checked. */
   private static final ReleaseVersion UNKNOWN = new ReleaseVersion(10, 0, 0);
 
+  /** The versions for which {@link #isKnown} holds, for error messages. */
+  public static final String KNOWN_VERSIONS = OLDEST + " to 9.x";
+
   private MixedCluster() {}
 
   /**
@@ -30,11 +33,11 @@ public final class MixedCluster {
     }
     return isKnown(existing.version())
         ? Optional.empty()
-        : Optional.of(
-            existing + ": mixed clusters are supported only with TiKV " + OLDEST + " to 9.x");
+        : Optional.of(existing + ": mixed clusters are supported only with TiKV " + KNOWN_VERSIONS);
   }
 
-  private static boolean isKnown(String version) {
+  /** Whether Rutile can share a cluster with this TiKV version, and stand in for it. */
+  public static boolean isKnown(String version) {
     ReleaseVersion parsed = ReleaseVersion.parse(version);
     return parsed != null && parsed.compareTo(OLDEST) >= 0 && parsed.compareTo(UNKNOWN) < 0;
   }

@@ -14,6 +14,7 @@ import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.meta.MetaPaths;
+import io.rutile.pd.meta.ReportedVersion;
 import io.rutile.proto.metapb.NodeState;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
@@ -558,6 +559,24 @@ public final class StoreRegistry {
         awaitLoop();
       }
       return forgotten;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Sets the {@link ReportedVersion}, and applies it to the running Rutile stores. A failure may
+   * leave some of them unchanged, until the call is repeated.
+   */
+  public void setReportedVersion(ReleaseVersion version) {
+    lock.lock();
+    try {
+      ReportedVersion.set(meta, paths, version);
+      for (StoreInfo store : loop.image().liveStores()) {
+        if (describe(store.meta()).program().isRutile()) {
+          update(store.meta().toBuilder().setVersion(version.toString()).build());
+        }
+      }
     } finally {
       lock.unlock();
     }

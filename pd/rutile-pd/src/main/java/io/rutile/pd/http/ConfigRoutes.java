@@ -1,6 +1,8 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.log.Logging;
+import io.rutile.base.release.MixedCluster;
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.rpc.http.HttpException;
@@ -120,13 +122,15 @@ public final class ConfigRoutes {
     return HttpResponse.json(version(session));
   }
 
-  /** The version is derived from the stores' versions, so only its current value is accepted. */
+  /** Sets the version that PD and the Rutile stores report. */
   private static HttpResponse changeClusterVersion(LeaderSession session, HttpRequest request) {
     String wanted = Body.text(Body.object(request), VERSION);
-    if (!wanted.equals(version(session))) {
+    ReleaseVersion version = ReleaseVersion.parse(wanted);
+    if (version == null || !MixedCluster.isKnown(wanted)) {
       throw new HttpException(
-          400, "the cluster version is the lowest of all stores, now " + version(session));
+          400, "invalid cluster version " + wanted + "; it must be " + MixedCluster.KNOWN_VERSIONS);
     }
+    session.cluster().stores().setReportedVersion(version);
     return HttpResponse.json("The cluster version is updated.");
   }
 }

@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.config.ConfigItem;
 import io.rutile.base.log.Logging;
 import io.rutile.base.release.Build;
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.dashboard.DashboardFiles;
 import io.rutile.dashboard.SettingsPage;
 import io.rutile.pd.cluster.LeaderSession;
@@ -79,7 +80,7 @@ public final class DashboardRoutes {
     json.put("kind", "pd");
     json.put("name", member);
     json.put("cluster_id", String.valueOf(cycle.clusterId()));
-    json.put("version", MemberRoutes.version());
+    json.put("version", "v" + ReleaseVersion.CURRENT);
     json.put("release", Build.DESCRIPTION);
     return HttpResponse.json(json);
   }

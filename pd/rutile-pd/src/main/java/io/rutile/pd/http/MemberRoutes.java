@@ -2,7 +2,6 @@ package io.rutile.pd.http;
 
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.release.Build;
-import io.rutile.base.release.ReleaseVersion;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.proto.pdpb.Member;
@@ -54,7 +53,7 @@ public final class MemberRoutes {
   public void addTo(Router router, Leading leading) {
     HttpHandler health = leading.unlessFollowerAllowed(this::health);
     router
-        .get(V1 + "/version", request -> HttpResponse.json(Map.of("version", version())))
+        .get(V1 + "/version", request -> HttpResponse.json(Map.of("version", members.version())))
         .get(V1 + "/status", this::status)
         .get(V1 + "/ping", request -> HttpResponse.text(200, ""))
         .get("/pd/ping", request -> ping(leading, request))
@@ -97,14 +96,10 @@ public final class MemberRoutes {
     return HttpResponse.bytes(200, MetricRegistry.contentType(), metrics.scrape());
   }
 
-  static String version() {
-    return "v" + ReleaseVersion.CURRENT;
-  }
-
   private HttpResponse status(HttpRequest request) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("build_ts", "");
-    json.put("version", version());
+    json.put("version", members.version());
     json.put("git_hash", Build.GIT_HASH);
     json.put("start_timestamp", startSeconds);
     json.put("kernel_type", "Classic");

@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.dashboard.DashboardFiles;
 import io.rutile.dashboard.ProfilePages;
 import io.rutile.pd.cluster.LeaderSession;
@@ -80,7 +81,7 @@ public final class ProfileRoutes implements AutoCloseable {
       add(
           zip,
           "version",
-          JsonMapper.shared().writeValueAsBytes(Map.of("version", MemberRoutes.version())));
+          JsonMapper.shared().writeValueAsBytes(Map.of("version", "v" + ReleaseVersion.CURRENT)));
     }
     return new HttpResponse(
         200,

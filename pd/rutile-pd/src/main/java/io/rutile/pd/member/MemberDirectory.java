@@ -1,7 +1,7 @@
 package io.rutile.pd.member;
 
-import io.rutile.base.release.ReleaseVersion;
 import io.rutile.meta.MetaKv;
+import io.rutile.pd.meta.ReportedVersion;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdpb.Member;
 import java.util.ArrayList;
@@ -34,6 +34,11 @@ public final class MemberDirectory {
     return selfId;
   }
 
+  /** The version that all members report; see {@link ReportedVersion}. */
+  public String version() {
+    return "v" + ReportedVersion.of(meta, clusterId.getAsLong());
+  }
+
   public List<Member> members() {
     List<Member> members = new ArrayList<>();
     for (MemberRecord record : meta.store().members()) {
@@ -49,7 +54,7 @@ public final class MemberDirectory {
             .setMemberId(record.getId())
             .addAllPeerUrls(record.getPeerUrlsList())
             .addAllClientUrls(record.getClientUrlsList())
-            .setBinaryVersion("v" + ReleaseVersion.CURRENT)
+            .setBinaryVersion(version())
             .setGitHash(record.getGitHash().isEmpty() ? "rutile" : record.getGitHash())
             .setDeployPath(record.getDeployPath())
             .setLeaderPriority(LeaderPriorities.of(meta, clusterId.getAsLong(), record.getId()));

@@ -34,6 +34,11 @@ public final class MetaPaths {
     return root + ParsedCopies.CONFIG + "_ttl";
   }
 
+  /** See {@link ReportedVersion}. */
+  public String reportedVersion() {
+    return root + "reported_version";
+  }
+
   public String cluster() {
     return root + "/raft";
   }

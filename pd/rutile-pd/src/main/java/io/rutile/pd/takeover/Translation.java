@@ -2,6 +2,8 @@ package io.rutile.pd.takeover;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.release.MixedCluster;
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.ConfigStore;
 import io.rutile.pd.config.PdConfig;
@@ -186,6 +188,13 @@ public final class Translation {
       });
     }
     translateSchedulerList(stored);
+    // The cluster's tools may refuse a version other than the one that they have worked with.
+    ReleaseVersion version = ReleaseVersion.parse(String.valueOf(stored.get("cluster-version")));
+    if (version != null
+        && MixedCluster.isKnown(version.toString())
+        && !version.equals(ReleaseVersion.CURRENT)) {
+      put(paths.reportedVersion(), version.toString());
+    }
     Map<String, Object> known = new LinkedHashMap<>();
     for (String section : List.of("schedule", "replication", "pd-server", "replication-mode")) {
       if (stored.get(section) instanceof Map<?, ?> items) {

@@ -150,7 +150,7 @@ class TakeOverTest {
         {"name": "", "lease": 0, "schedule": {"leader-schedule-limit": 7, "unheard-of": 3,
          "store-limit": {"2": {"add-peer": 25, "remove-peer": 35}}},
          "replication": {"max-replicas": 5, "location-labels": "zone,host"},
-         "cluster-version": "8.5.0"}\
+         "cluster-version": "7.5.3"}\
         """);
     put(root + "schedule/store_weight/00000000000000000002/leader", "3");
     put(
@@ -200,6 +200,7 @@ class TakeOverTest {
         assertThat(page(pd, "/config"))
             .contains("\"leader-schedule-limit\": 7")
             .contains("\"location-labels\": \"zone,host\"");
+        assertThat(page(pd, "/version")).contains("v7.5.3");
         assertThat(page(pd, "/store/2")).contains("\"leader_weight\": 3");
         assertThat(page(pd, "/config/rules")).contains("\"count\": 5");
         assertThat(page(pd, "/stores/limit")).contains("\"add-peer\": 25");

@@ -177,7 +177,8 @@ public final class JoinCheck {
    * Returns the version that this store should report to PD. PD rejects stores below the cluster
    * version, and raises the cluster version to that of the oldest store. TiKV stores must be able
    * to restart, so in a mixed cluster this store reports the oldest version. It also never raises
-   * the cluster version above PD's own version, which would make PD ask for an upgrade.
+   * the cluster version above PD's own version, which would make PD ask for an upgrade. So it keeps
+   * a version that the operator has set in Rutile's PD.
    *
    * @param pd the version of the oldest PD member; null if none reports one
    */

@@ -1,6 +1,5 @@
 package io.rutile.store.apply;
 
-import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -13,6 +12,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.Epochs;

@@ -363,8 +363,8 @@ class TikvLogTest {
 
     @Override
     public void catchUp(long sourceId, long targetId, long commit, List<Entry> entries) {
- events.add("merging region " + sourceId);
-}
+      events.add("merging region " + sourceId);
+    }
 
     @Override
     public void dataMissing(long regionId) {

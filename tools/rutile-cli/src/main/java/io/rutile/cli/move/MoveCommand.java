@@ -95,11 +95,13 @@ public final class MoveCommand implements Callable<Integer> {
       String address, @Nullable TlsFiles files, @Nullable TlsIdentity tls, PrintWriter out) {
     try (PdHttp pd = new PdHttp(address, files)) {
       List<String> advice = new ArrayList<>();
-      List<String> blockers = new RunningCluster(pd).blockers(tls, advice);
+      RunningCluster cluster = new RunningCluster(pd);
+      List<String> blockers = cluster.blockers(tls, advice);
       blockers.forEach(blocker -> out.println("blocker: " + blocker));
       if (blockers.isEmpty()) {
         out.println("no blockers found");
         advice.forEach(setting -> out.println("new stores need " + setting));
+        cluster.versionWarning().ifPresent(warning -> out.println("warning: " + warning));
       }
       return blockers.isEmpty() ? 0 : 1;
     }

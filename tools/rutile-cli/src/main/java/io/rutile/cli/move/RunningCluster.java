@@ -1,5 +1,6 @@
 package io.rutile.cli.move;
 
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.release.StoreProgram;
 import io.rutile.base.text.Texts;
 import io.rutile.cli.pdctl.PdCtlException;
@@ -9,7 +10,10 @@ import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.join.JoinCheck;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -64,6 +68,24 @@ final class RunningCluster {
       }
     }
     return blockers;
+  }
+
+  /**
+   * Returns a warning if the cluster's tools may refuse the version that Rutile reports by default.
+   */
+  Optional<String> versionWarning() {
+    return stores
+        .valueStream()
+        .flatMap(row -> Stream.ofNullable(ReleaseVersion.parse(metaOf(row).getVersion())))
+        .min(Comparator.naturalOrder())
+        .filter(oldest -> oldest.major() < ReleaseVersion.CURRENT.major())
+        .map(oldest ->
+            Texts.format(
+                "Rutile has not been tested with TiDB %s or its tools. It keeps reporting that"
+                    + " version, also after a PD takeover, because BR and Lightning before 8.0 and"
+                    + " TiCDC 6.5 refuse %s. Upgrade them before you raise it with"
+                    + " `rutile pd-ctl config set cluster-version`",
+                oldest, ReleaseVersion.CURRENT));
   }
 
   /**

@@ -61,7 +61,7 @@ final class ConfigCommands {
         .add(
             "config set cluster-version",
             "<version>",
-            "set the cluster version",
+            "set the TiKV version that PD and the stores report",
             (pd, a) -> pd.post(CONFIG + "/cluster-version", Map.of("cluster-version", a.text(0))))
         .add(
             "config set label-property",

@@ -81,6 +81,14 @@ class MoveCommandTest {
   }
 
   @Test
+  void checkWarnsAboutTheToolsOfAnOlderMajorVersion() {
+    stores("7.5.3");
+    CommandRun run = CommandRun.of("move", "--check", address);
+    assertThat(run.exitCode()).isZero();
+    assertThat(run.out()).contains("warning: Rutile has not been tested with TiDB 7.5.3");
+  }
+
+  @Test
   void checkListsEveryBlocker() {
     stores("5.4.0");
     responses.put("/config", SETTINGS.replace("plaintext", "aes256-ctr"));

@@ -84,6 +84,17 @@ class PdCtlTest {
   }
 
   @Test
+  void pdAndItsStoresReportTheClusterVersionThatIsSet() {
+    for (String version : List.of("7.5.3", "9.0.0", "8.5.0")) {
+      run("config set cluster-version v" + version);
+      assertThat(json("config show cluster-version").asString()).isEqualTo(version);
+      assertThat(json("store 1").at("/store/version").asString()).isEqualTo(version);
+      assertThat(json("member").at("/members/0/binary_version").asString())
+          .isEqualTo("v" + version);
+    }
+  }
+
+  @Test
   void parsesHumanReadableDurationsAndTimes() {
     assertThat(Arguments.seconds("1h30m")).isEqualTo(Arguments.seconds("5400")).isEqualTo(5400);
     assertThat(Arguments.epochMillis("1970-01-01T01:01+01:00")).isEqualTo(60_000);
@@ -251,7 +262,7 @@ class PdCtlTest {
     assertThatThrownBy(() -> run("store delete addr 127.0.0.1:1"))
         .hasMessageContaining("address not found");
     assertThatThrownBy(() -> run("config set cluster-version 4.0.0"))
-        .hasMessageContaining("lowest of all stores");
+        .hasMessageContaining("it must be 6.5.0 to 9.x");
     assertThatThrownBy(() -> run("log loud")).hasMessageContaining("unknown log level: loud");
     assertThat(json("unsafe remove-failed-stores show").get(0).get("info").asString())
         .isEqualTo("No on-going recovery.");

@@ -1,6 +1,5 @@
 package io.rutile.store.peer.admin;
 
-import io.rutile.store.apply.FlashbackRules;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
@@ -9,6 +8,7 @@ import io.rutile.raft.core.ProposalDroppedException;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.FlashbackRules;
 import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.leadership.Leadership;
 import io.rutile.store.peer.log.Replica;

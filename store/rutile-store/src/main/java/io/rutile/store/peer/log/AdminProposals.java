@@ -1,6 +1,5 @@
 package io.rutile.store.peer.log;
 
-import io.rutile.store.apply.WriteFlags;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
@@ -10,6 +9,7 @@ import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.RegionImage;
 import java.util.ArrayDeque;
