@@ -94,7 +94,7 @@ class RutileTest {
         });
   }
 
-  /** The next command gets {@code first}, and later ones succeed. */
+  /** Responds to the next command with {@code first}. Later commands succeed. */
   private void once(CompletableFuture<Response.Builder> first) {
     AtomicBoolean used = new AtomicBoolean();
     cluster.script = request -> used.getAndSet(true) ? succeed(request) : first;
@@ -505,7 +505,7 @@ class RutileTest {
     }
   }
 
-  /** Like a gateway, the scripted cluster has PD and the stores at the address that was dialed. */
+  /** The scripted cluster looks like a gateway, because PD and the stores share one address. */
   @Test
   void errorDoesNotSuggestUsingAGatewayWhenGatewayIsDown() {
     db.raw().get(KEY);
@@ -538,7 +538,7 @@ class RutileTest {
 
   @Test
   void replicaReadsFallBackToTheLeader() {
-    db.raw().get(KEY); // Opens the stream, which a replica read would not wait for.
+    db.raw().get(KEY); // Open the stream first, because a replica read does not wait for it.
     cluster.received.clear();
     once(new CompletableFuture<>());
     assertThat(db.snapshot().withFollowerReads().get(KEY)).contains(KEY);

@@ -42,7 +42,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A PD and the two stores of one region, on one port. A test scripts each command's response. */
+/**
+ * A fake PD and two stores that host one region, all on one port. The test scripts the response to
+ * each command.
+ */
 final class ScriptedCluster implements AutoCloseable {
   static final Peer FIRST = Peer.newBuilder().setId(11).setStoreId(1).build();
   static final Peer SECOND = Peer.newBuilder().setId(12).setStoreId(2).build();

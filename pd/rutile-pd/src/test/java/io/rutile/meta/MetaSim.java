@@ -206,7 +206,7 @@ final class MetaSim {
 
   private void failTransfer() {
     recover();
-    quiet = true; // so that the target has the whole log
+    quiet = true; // Let the target replicate the whole log.
     steps(50);
     SimMember leader = leader();
     SimMember target = members.stream().filter(other -> other != leader).findFirst().orElseThrow();
@@ -237,7 +237,7 @@ final class MetaSim {
     Map<ByteString, Long> promised = new HashMap<>(acknowledged);
     Set<ByteString> known = new HashSet<>(promised.keySet());
     known.removeIf(key -> survivor != leader && !find(survivor, key));
-    acknowledged.clear(); // until we know which writes survived
+    acknowledged.clear(); // Refilled below with the writes that survived.
     members.stream().filter(member -> member != survivor).forEach(member -> member.lose(random));
     survivor.forceNewCluster(random);
     List<Long> others = members.stream().filter(m -> m != survivor).map(m -> m.id).toList();
@@ -258,7 +258,10 @@ final class MetaSim {
     group.stream().filter(member -> member != survivor).findFirst().ifPresent(SimMember::comeBack);
   }
 
-  /** Stops when a follower has yet to apply a write that the leader has acknowledged. */
+  /**
+   * Runs until the survivor is the leader, or has yet to apply a write that the leader has
+   * acknowledged.
+   */
   private void awaitUnappliedWrite(SimMember survivor) {
     while (leader() == null
         || (leader() != survivor
@@ -287,7 +290,7 @@ final class MetaSim {
     return null;
   }
 
-  /** The members that run or will restart. */
+  /** Returns the members that are running or will restart. */
   List<SimMember> present() {
     return members.stream().filter(member -> !member.gone()).toList();
   }
@@ -358,7 +361,7 @@ final class MetaSim {
     }
   }
 
-  /** The serving leader with the highest term, if any. */
+  /** Returns the serving leader with the highest term, or null if there is none. */
   @Nullable SimMember leader() {
     SimMember newest = null;
     for (SimMember member : members) {
@@ -498,7 +501,7 @@ final class MetaSim {
 
   private void settle() {
     recover();
-    steps(400); // lets requests in flight finish, and removed members campaign
+    steps(400); // Let in-flight requests finish, and let removed members campaign.
     recover();
     TxnRequest.Builder last = TxnRequest.newBuilder();
     last.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));

@@ -70,8 +70,8 @@ class MetaSimTest {
   }
 
   /**
-   * @param firstSeed the first seed that failed when the test was written; starting there only
-   *     saves time
+   * Asserts that the simulation detects the bug. {@code firstSeed} is the first seed that failed
+   * when the test was written; starting there only saves time.
    */
   private AbstractThrowableAssert<?, ?> assertFinds(MetaSim.Bug bug, long firstSeed) {
     return assertThatThrownBy(

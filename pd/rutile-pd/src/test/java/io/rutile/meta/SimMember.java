@@ -91,7 +91,7 @@ final class SimMember {
     }
   }
 
-  @SuppressWarnings("NullAway.Init") // set by boot
+  @SuppressWarnings("NullAway.Init") // boot() initializes the remaining fields.
   SimMember(MetaSim sim, MemberRecord record, Bootstrap bootstrap) {
     this.sim = sim;
     this.id = record.getId();
@@ -201,8 +201,8 @@ final class SimMember {
   }
 
   /**
-   * An initial member restarts with its old flags on an empty volume. A member that joined stays
-   * down, since its name is taken.
+   * Wipes the member's volume. An initial member restarts with its old flags. A member that joined
+   * later stays down, because its name is already taken.
    */
   void loseVolume(SplittableRandom random) {
     kill(random);
@@ -275,7 +275,9 @@ final class SimMember {
     } catch (RaftInvariantException broken) {
       if (!emptied || sim.bug != MetaSim.Bug.EMPTY_FOUNDERS_VOTE) {
         throw new AssertionError(
-            broken.getMessage(), broken); // so that waiters do not mistake it for an expected error
+            broken.getMessage(),
+            broken); // An AssertionError cannot be mistaken for an expected error by a waiting
+                     // caller.
       }
       exit(); // A leader noticed the data loss, which is the harmless outcome of the injected bug.
       return;
@@ -366,7 +368,7 @@ final class SimMember {
             });
   }
 
-  /** The full state, for comparison with other members at the same applied index. */
+  /** Returns the full state, for comparison with other members at the same applied index. */
   MetaSnapshot image() {
     return loop.machine().snapshot(ConfState.getDefaultInstance());
   }

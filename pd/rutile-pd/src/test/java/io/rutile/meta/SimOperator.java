@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a simulated group's members, one request at a time, and replaces a member whose volume is
- * lost. It also permits only the volume losses that the fault model allows.
+ * Simulates an operator who changes the group's membership, one request at a time, and replaces a
+ * member whose volume is lost. It permits only the volume losses that the fault model allows.
  */
 final class SimOperator {
   static final int MEMBERS_MIN = 3;
@@ -34,7 +34,10 @@ final class SimOperator {
     return "http://sim:" + machine;
   }
 
-  /** A leader that knows the outcome of all earlier requests, if there is one. */
+  /**
+   * Returns the leader if the previous request has completed and the leader's lease is valid,
+   * otherwise null.
+   */
   private @Nullable SimMember leader() {
     SimMember leader = sim.leader();
     return request.isDone()
@@ -45,8 +48,8 @@ final class SimOperator {
   }
 
   /**
-   * Adds a member. Half of the time it reuses the address of a member that is gone, if there is
-   * one, as a rebuilt member does.
+   * Adds a member. Half of the time it reuses the address of a permanently stopped member, if there
+   * is one, as a rebuilt member does.
    */
   void add() {
     SimMember leader = leader();

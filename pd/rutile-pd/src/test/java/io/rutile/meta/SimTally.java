@@ -17,7 +17,7 @@ final class SimTally {
   long snapshots;
   long terms;
 
-  /** Acknowledged writes that a lone survivor had in its log, and had not applied. */
+  /** Acknowledged writes that the only survivor had in its log but had not applied. */
   long regained;
 
   void add(SimTally other) {

@@ -34,7 +34,7 @@ final class SimWire {
   private boolean healed;
 
   /**
-   * @param listeners finds the member that is up at an address
+   * @param listeners returns the running member at an address, or null
    */
   SimWire(SplittableRandom random, Function<String, @Nullable SimMember> listeners) {
     this.random = random;
@@ -66,7 +66,7 @@ final class SimWire {
     }
   }
 
-  /** The member that a connection to the address reaches now. */
+  /** Returns the member that {@code from} can currently reach at the address, or null. */
   @Nullable SimMember reach(SimMember from, String address, long nowNanos) {
     SimMember to = listeners.apply(address);
     boolean cut =

@@ -199,7 +199,7 @@ class SpaceQuotaTest {
     }
   }
 
-  /** Blocks watch delivery until the result is completed. */
+  /** Blocks watch delivery until the returned future is completed. */
   private CompletableFuture<Void> stallDelivery() {
     CompletableFuture<Void> released = new CompletableFuture<>();
     store.watch(

@@ -60,7 +60,10 @@ class MemberRebuildTest {
     }
   }
 
-  /** The first member created the cluster alone, so only its files list the others. */
+  /**
+   * The first member bootstrapped the cluster alone, so it knows the other members only from its
+   * files.
+   */
   @Test
   @Tag("night")
   void aMemberIsRebuiltWhicheverFileIsCorrupt() throws IOException {
@@ -179,7 +182,7 @@ class MemberRebuildTest {
     return directory.resolve(name).resolve("pd");
   }
 
-  /** Keeps a segment's header, so that the rest looks like a torn write. */
+  /** Truncates the file. A segment keeps its header, so that the loss looks like a torn write. */
   private static void truncate(Path file) throws IOException {
     byte[] contents = Files.readAllBytes(file);
     Files.write(file, Arrays.copyOf(contents, Math.min(70, contents.length / 2)));

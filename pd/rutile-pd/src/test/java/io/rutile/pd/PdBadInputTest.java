@@ -48,7 +48,10 @@ class PdBadInputTest {
     pd.close();
   }
 
-  /** Omits the last heartbeat time, which PD may record shortly after it has responded. */
+  /**
+   * Returns all stores without their last heartbeat time, which PD may record shortly after it has
+   * responded.
+   */
   private List<Store> stores() {
     return pd
         .stub()

@@ -180,7 +180,7 @@ class PdFullQuotaTest {
     return keys.get();
   }
 
-  /** Deletes all keys with their history, and returns the revision after that. */
+  /** Deletes all keys, compacts their history, and returns the compaction revision. */
   private long clear(Node node) {
     AtomicLong revision = new AtomicLong();
     eventually(() -> {

@@ -317,7 +317,8 @@ class PdGroupTest {
       Awaitility.await().atMost(TIMEOUT).until(() -> allVote(group));
       long before = group.timestamp();
       group.stop("pd1");
-      group.startForced("pd1"); // a leftover setting must not remove the new member
+      group.startForced(
+          "pd1"); // A leftover force-new-cluster setting must not remove the new member.
       group.awaitComplete();
       assertThat(group.timestamp()).isGreaterThan(before);
       assertThat(request("GET", group.leader(), "/pd/api/v1/members", "").body())

@@ -178,7 +178,7 @@ public final class PdHarness implements AutoCloseable {
     }
   }
 
-  /** A heartbeat of a healthy region led by its first peer. */
+  /** Returns the heartbeat of a healthy region that is led by its first peer. */
   public static RegionHeartbeatRequest.Builder healthy(Region region) {
     return RegionHeartbeatRequest.newBuilder()
         .setRegion(region)

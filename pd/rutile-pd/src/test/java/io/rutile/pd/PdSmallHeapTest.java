@@ -156,7 +156,10 @@ class PdSmallHeapTest {
     return KVGrpc.newBlockingStub(channel()).withMaxInboundMessageSize(Integer.MAX_VALUE);
   }
 
-  /** The results of concurrent calls, without those that were refused for lack of memory. */
+  /**
+   * Runs the call from several clients at once. Returns the results of the calls that were not
+   * rejected for lack of memory.
+   */
   private static <T> List<T> concurrently(Callable<T> call) throws InterruptedException {
     List<T> results = new ArrayList<>();
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {

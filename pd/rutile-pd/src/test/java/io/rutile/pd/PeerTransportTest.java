@@ -159,7 +159,7 @@ class PeerTransportTest {
     Node leader = filledLeader();
     Node joiner = new Node(2, CLUSTER, leader, 300_000);
     MetaKv.await(leader.store.addMember(joiner.record));
-    MetaKv.await(leader.store.keepLeaseAlive(1)); // the snapshot is written by now
+    MetaKv.await(leader.store.keepLeaseAlive(1)); // The snapshot has been written by now.
     Path file = leader.data.resolve(MetaStoreOptions.SNAPSHOT_FILE);
     byte[] contents = Files.readAllBytes(file);
     contents[100_000] ^= 1;

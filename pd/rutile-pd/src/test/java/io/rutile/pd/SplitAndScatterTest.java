@@ -164,7 +164,8 @@ class SplitAndScatterTest {
 
   @Test
   void anAdminOperatorWaitsForPeerIds() {
-    // An allocation beyond the reserve leaves 999 IDs in it.
+    // An allocation that exceeds the reserved IDs leaves 999 in reserve. The second allocation uses
+    // them up.
     for (int count : List.of(5_000, 999)) {
       var request = AllocIDRequest.newBuilder().setHeader(pd.header()).setCount(count).build();
       assertThat(pd.stub().allocID(request).getId()).isPositive();

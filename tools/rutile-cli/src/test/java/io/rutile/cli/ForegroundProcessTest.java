@@ -23,7 +23,7 @@ class ForegroundProcessTest {
             .redirectErrorStream(true)
             .start();
     assertThat(process.inputReader().readLine()).isEqualTo("started");
-    process.toHandle().destroy(); // Process.destroy() would close its output, too
+    process.toHandle().destroy(); // Process.destroy() would also close the output stream.
     assertThat(process.inputReader().lines())
         .containsExactly("rutile: timed out waiting for a component to stop; forcing exit");
     assertThat(process.waitFor()).isOne();

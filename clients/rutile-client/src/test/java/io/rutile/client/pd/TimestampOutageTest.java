@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A store passes a timestamp error on as text, which the client must recognize as an outage. */
+/** A store forwards TSO errors as text. Tests that the client recognizes that text as an outage. */
 @Timeout(60)
 class TimestampOutageTest {
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);

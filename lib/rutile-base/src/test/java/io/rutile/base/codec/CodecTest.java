@@ -85,7 +85,9 @@ class CodecTest {
     }
   }
 
-  /** A variation with a slightly different length, and perhaps one byte changed near the end. */
+  /**
+   * Returns a copy whose length differs by at most 3, possibly with one byte changed near the end.
+   */
   private static byte[] near(byte[] bytes, SplittableRandom random) {
     byte[] near = Arrays.copyOf(bytes, Math.max(0, bytes.length + random.nextInt(-3, 4)));
     if (near.length > 0 && random.nextBoolean()) {

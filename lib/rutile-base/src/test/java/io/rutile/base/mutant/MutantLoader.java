@@ -39,7 +39,7 @@ public final class MutantLoader extends ClassLoader {
     return defineClass(name, code, 0, code.length);
   }
 
-  /** The mutated class file, for callers that load it themselves. */
+  /** Returns the mutated class file, for callers that load it themselves. */
   public static byte[] classFile(Mutant mutant) throws ClassNotFoundException {
     return mutate(mutant, read(mutant.className()));
   }

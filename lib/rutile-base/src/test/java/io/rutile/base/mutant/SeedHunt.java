@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a simulation against each mutant, trying seeds until one violates an invariant.
  *
- * @param sim a class with a static {@code run(long seed, int trouble)}
- * @param violation the exception that it throws, with the violated invariant as its cause
+ * @param sim the simulation class, which has a static {@code run(long, int)} that takes the seed
+ *     and the fault duration
+ * @param violation the exception that the simulation throws, with the violated invariant as its
+ *     cause
  * @param underTest the prefixes of the classes to reload for each mutant
  * @param trouble how long each seed injects faults, in the simulation's own unit
  */
@@ -47,7 +49,10 @@ public record SeedHunt(
     assertThat(survivors).as("surviving mutants").isEmpty();
   }
 
-  /** Describes the first failing seed from {@code firstSeed} on; null if none fails. */
+  /**
+   * Returns a description of the first failing seed, starting at {@code firstSeed}, or null if none
+   * fails.
+   */
   public @Nullable String hunt(Mutant mutant, long firstSeed) throws ReflectiveOperationException {
     MutantLoader loader = new MutantLoader(mutant, underTest);
     Method run = loader.loadClass(sim.getName()).getMethod("run", long.class, int.class);

@@ -137,7 +137,8 @@ final class ThresholdLoader extends ClassLoader {
   }
 
   /**
-   * @param statement the arguments, the call and the assignment
+   * Registers the threshold that {@code statement} initializes. The statement consists of the
+   * instructions for the arguments, the call and the assignment.
    */
   private static void declare(
       String owner, List<Instruction> statement, Map<String, Integer> found) {

@@ -58,14 +58,14 @@ public final class Thresholds {
     publish();
   }
 
-  /** Returns the index for {@link #value}. */
+  /** Registers a threshold and returns its index for {@link #value}. */
   static synchronized int declare(String name, int min, int standard) {
     DECLARED.add(new Declared(name, min, standard));
     publish();
     return DECLARED.size() - 1;
   }
 
-  /** The thresholds that are not at their default. */
+  /** Returns the thresholds that differ from their defaults. */
   static synchronized Map<String, Integer> drawn() {
     Map<String, Integer> drawn = new TreeMap<>();
     for (Declared threshold : DECLARED) {

@@ -35,7 +35,7 @@ public final class Emulator implements AutoCloseable {
     this.port = port;
   }
 
-  /** Azure Blob Storage, with one account. */
+  /** Starts an Azure Blob Storage emulator with one account. */
   public static Emulator azurite(Path directory) throws IOException {
     return start(
         directory,
@@ -51,7 +51,7 @@ public final class Emulator implements AutoCloseable {
         Map.of());
   }
 
-  /** S3 and AWS KMS. */
+  /** Starts an S3 and AWS KMS emulator. */
   public static Emulator moto(Path directory) throws IOException {
     return start(directory, "moto_server -H 127.0.0.1 -p PORT", Map.of());
   }

@@ -21,12 +21,12 @@ public final class FreePorts {
 
   private FreePorts() {}
 
-  /** A free port. */
+  /** Returns a free port. */
   public static int next() {
     return consecutive(1);
   }
 
-  /** The first of {@code count} consecutive free ports. */
+  /** Returns the first of {@code count} consecutive free ports. */
   public static int consecutive(int count) {
     for (int tried = 0; tried < COUNT; tried += count) {
       int first = FIRST + Math.floorMod(NEXT.getAndAdd(count), COUNT);

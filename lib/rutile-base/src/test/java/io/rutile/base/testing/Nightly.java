@@ -1,6 +1,6 @@
 package io.rutile.base.testing;
 
-/** Sizes the nightly tests that repeat a fault or a search. */
+/** Chooses the number of rounds for nightly tests that repeat a fault or a search. */
 public final class Nightly {
   private Nightly() {}
 

@@ -6,10 +6,10 @@ import java.util.function.LongConsumer;
 
 /**
  * The consecutive seeds that a simulator runs, starting at {@link FirstSeed}. {@code
- * -Drutile.seed=N} runs only that seed. A failure names its seed.
+ * -Drutile.seed=N} runs only that seed. Failures include their seed.
  *
- * @param count how many seeds run, however slow the machine is
- * @param time how long further seeds keep starting
+ * @param count the minimum number of seeds to run
+ * @param time the period during which additional seeds are started
  */
 public record SeedRange(int count, Duration time) {
   private static final int COVERAGE_FACTOR = 5;

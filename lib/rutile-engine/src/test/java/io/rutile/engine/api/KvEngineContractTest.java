@@ -141,7 +141,7 @@ class KvEngineContractTest {
       kept = snapshot.nearby(Cf.WRITE);
       assertThat(kept.seek(bytes("a"), 0)).isTrue();
     }
-    // A cursor pins what it reads: it may outlive its snapshot.
+    // A cursor pins its data, so it may outlive its snapshot.
     assertThat(kept.next()).isTrue();
     assertThat(kept.key()).isEqualTo(bytes("c"));
     kept.close();

@@ -19,9 +19,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine that uses all the freedom of its interface, as RocksDB does only on large or aged data:
- * cursors refuse to step or to look ahead, multi-gets stop short, cache-only reads miss, and
- * estimates are zero or far off. The seed decides when, and how often.
+ * An engine that shows behavior which the interface allows but RocksDB shows only on large or old
+ * data sets: cursors fail to step or to look ahead, multi-gets return early, cache-only reads miss,
+ * and estimates are zero or far too high. The seed determines when and how often.
  */
 public final class ErraticEngine extends ForwardingEngine {
   private final Random random;
@@ -133,7 +133,7 @@ public final class ErraticEngine extends ForwardingEngine {
     }
 
     /**
-     * Simulates a refusal by stepping to the empty key, which always fails and leaves the cursor
+     * Simulates a failure by stepping to the empty key, which always fails and leaves the cursor
      * invalid.
      */
     @Override

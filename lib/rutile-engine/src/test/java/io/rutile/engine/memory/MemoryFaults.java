@@ -66,7 +66,7 @@ final class MemoryFaults implements FileIntegrity {
     }
   }
 
-  /** Fails the read of a stored entry that is corrupt. */
+  /** Throws if the entry being read is corrupt. */
   void onRead(Cf cf, byte[] key, byte[] value) {
     if (faults.isEmpty() && badBlobs.isEmpty()) {
       return;

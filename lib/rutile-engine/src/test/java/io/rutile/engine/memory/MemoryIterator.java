@@ -23,7 +23,7 @@ final class MemoryIterator implements EngineIterator {
   }
 
   /**
-   * @param onEntry sees each entry that the cursor moves to, and may throw
+   * @param onEntry called for each entry that the cursor moves to; may throw
    */
   MemoryIterator(
       SortedTree<byte[]> tree,

@@ -95,12 +95,17 @@ public final class MemoryKvEngine implements KvEngine {
     faults.addFile(cf, range, badBlock);
   }
 
-  /** Corrupts the current value of that key in the default CF, without implicating a file. */
+  /**
+   * Corrupts the current value of {@code key} in the default CF. The read error does not identify a
+   * file.
+   */
   public void corruptBlob(byte[] key) {
     faults.addBlob(key, Objects.requireNonNull(current.tree(Cf.DEFAULT).get(key)));
   }
 
-  /** Makes the corrupt files and blobs readable again; a file has to be checked again first. */
+  /**
+   * Makes the corrupt files and blobs readable again. A file stays corrupt until it is rechecked.
+   */
   public void recoverFiles() {
     faults.recover();
   }

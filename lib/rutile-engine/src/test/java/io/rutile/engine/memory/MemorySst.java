@@ -22,7 +22,7 @@ final class MemorySst {
   static final int MAGIC = 0x52544D53;
   static final int DELETION = -1;
 
-  /** A key with its value, or with none for a deletion. */
+  /** A key and its value, which is null for a deletion. */
   record Entry(byte[] key, byte @Nullable [] value) {}
 
   private final List<Entry> entries;

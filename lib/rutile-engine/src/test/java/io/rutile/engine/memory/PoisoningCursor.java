@@ -52,7 +52,10 @@ public final class PoisoningCursor extends InPlaceCursor {
     };
   }
 
-  /** A cursor that also looks ahead, as the block reader does, so that batch readers are tested. */
+  /**
+   * Returns a cursor that also emulates the block reader's look-ahead, so that tests cover batched
+   * reads.
+   */
   static InPlaceCursor over(EngineIterator iterator) {
     return new PoisoningCursor(new CopyingCursor(iterator), true);
   }
@@ -191,7 +194,7 @@ public final class PoisoningCursor extends InPlaceCursor {
     ahead.close();
   }
 
-  /** Lends copies from rotating buffers, so that a stale address does not show the next entry. */
+  /** Copies bytes into rotating buffers, so that a stale address never points to the next entry. */
   private static final class Lender {
     private final OffHeapBuffer[] buffers = {
       new OffHeapBuffer(), new OffHeapBuffer(), new OffHeapBuffer()

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Random valid batches for one log and its model, from a seed. */
+/** Generates random valid batches for a log and its model. */
 final class LogWorkload {
   private static final int GROUPS = 5;
 
@@ -87,7 +87,7 @@ final class LogWorkload {
     byte[] bytes = new byte[random.nextInt(below)];
     random.nextBytes(bytes);
     if (random.nextBoolean()) {
-      Arrays.fill(bytes, bytes.length / 2, bytes.length, (byte) 0); // compressible
+      Arrays.fill(bytes, bytes.length / 2, bytes.length, (byte) 0); // Make it compressible.
     }
     return bytes;
   }
@@ -102,7 +102,7 @@ final class LogWorkload {
     }
   }
 
-  /** A comparable digest of a log's contents. */
+  /** Returns a summary of the log's contents for comparison. */
   static Map<Long, String> dump(RaftLog log) {
     Map<Long, String> dump = new TreeMap<>();
     log.forEachGroup(group -> {

@@ -162,7 +162,8 @@ class SegmentRaftLogModelTest {
   }
 
   /**
-   * Purges without compacting the laggards, as if their peers were slow. Returns whether it wrote.
+   * Purges the log without compacting the lagging groups, as if their peers were slow. Returns
+   * whether the purge wrote anything.
    */
   private static boolean purge(SegmentRaftLog log, MemoryRaftLog model) {
     long before = log.activeSegment().position();

@@ -116,7 +116,10 @@ class CacheOnlyReadsTest {
         .isInstanceOf(IncompleteReadException.class);
   }
 
-  /** Every third row is absent. The last file overwrites or deletes rows of all the others. */
+  /**
+   * Loads rows into many files. Every third row is absent, and the last file overwrites or deletes
+   * rows of all the others.
+   */
   private void load(RocksConfig config, SplittableRandom random) {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {
       for (int file = 0; file <= FILES; file++) {
@@ -180,7 +183,7 @@ class CacheOnlyReadsTest {
     }
   }
 
-  /** Asks for enough entries that an ordinary forward scan uses the block reader. */
+  /** Scans with a hint of enough entries that an ordinary forward scan uses the block reader. */
   private static List<String> scan(EngineSnapshot snapshot, int row, boolean forward) {
     return scan(snapshot, row, forward, ReadOptions.DEFAULT.withEntries(ROWS));
   }

@@ -43,7 +43,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An engine with a corrupt file finds it, stays writable, and drops it without reading it. */
+/**
+ * Tests that the engine detects a corrupt file, stays writable, and drops the file without reading
+ * it.
+ */
 class CorruptFilesTest {
   private static final String PAUSED = "disable_auto_compactions=true";
   private static final int KEYS = 100;
@@ -379,7 +382,8 @@ class CorruptFilesTest {
     }
     Path current = db().resolve("CURRENT");
     Files.delete(current);
-    Files.createSymbolicLink(current, current); // every access fails, even for root
+    Files.createSymbolicLink(
+        current, current); // Every access to a symlink loop fails, even for root.
 
     assertThatThrownBy(() -> open().close())
         .hasFieldOrPropertyWithValue("kind", EngineException.Kind.IO);
@@ -416,7 +420,10 @@ class CorruptFilesTest {
     }
   }
 
-  /** Writes "b", and then "a" with the first key of "b". Needs an L0 trigger of 2. */
+  /**
+   * Writes two files that share a key: one with the "b" keys, and one with the "a" keys and the
+   * first "b" key. Returns the former. Requires an L0 compaction trigger of 2.
+   */
   private Path writeWithSharedKey(RocksKvEngine engine) {
     Path file = writeFlushed(engine, "b");
     try (WriteBatch batch = engine.newWriteBatch()) {

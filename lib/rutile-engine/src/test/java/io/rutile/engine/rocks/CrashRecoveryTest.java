@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A copy of an open engine's directory is what {@code kill -9} would leave. Each write touches one
- * column family, so that their memtables fill and flush unevenly.
+ * Tests recovery from a copy of an open engine's directory, which is what {@code kill -9} would
+ * leave. Each write touches one column family, so that the memtables fill and flush unevenly.
  */
 class CrashRecoveryTest {
   private static final byte[] KEY = {'k'};
@@ -49,7 +49,10 @@ class CrashRecoveryTest {
     engine.close();
   }
 
-  /** Without compactions, no file changes while the directory is copied. */
+  /**
+   * Returns a config without automatic compactions, so that no file changes while the directory is
+   * copied.
+   */
   private static RocksConfig config() {
     Map<String, String> settings = new HashMap<>();
     settings.put("rocksdb.wal-bypass-bytes-per-sec", "1"); // This setting must have no effect.

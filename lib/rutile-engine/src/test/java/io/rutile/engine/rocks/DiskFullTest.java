@@ -407,7 +407,7 @@ class DiskFullTest {
     }
   }
 
-  /** Takes all free space, even while the engine writes. */
+  /** Uses up all free space, even while the engine is writing. Returns the filler file. */
   private Path fill() throws IOException {
     Path filler = disk.resolve("filler");
     assertThatThrownBy(() -> Files.write(filler, new byte[DISK_BYTES]))

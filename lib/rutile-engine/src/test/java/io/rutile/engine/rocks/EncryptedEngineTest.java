@@ -186,7 +186,7 @@ class EncryptedEngineTest {
         .hasMessageContaining("failed to decrypt with either master-key");
   }
 
-  /** What a power cut may leave of data that was not synced. */
+  /** The states in which a power loss can leave unsynced data. */
   enum Tear {
     WAL_OF_ZEROS,
     WAL_WITHOUT_ITS_FIRST_PAGE,

@@ -55,7 +55,7 @@ class PooledIteratorTest {
     NavigableSet<Integer> model = new TreeSet<>();
     int completedInline = 0;
     try (RocksKvEngine engine = RocksKvEngine.open(directory, CONFIG);
-        // Keeps tombstones alive in the bottom level.
+        // This snapshot keeps tombstones alive in the bottom level.
         EngineSnapshot _ = engine.snapshot()) {
       for (int round = 0; round < 8; round++) {
         change(engine, model, random, round >= 2);
@@ -175,7 +175,7 @@ class PooledIteratorTest {
     }
   }
 
-  /** Lengths vary, and some are at or just over the limit for pooling. */
+  /** Returns keys of varying length, some at or just over the limit for pooled iterators. */
   private static byte[] key(int row) {
     int length = row % 7 == 0 ? IteratorBounds.KEY_BYTES_MAX + row % 2 : 12 + row % 5;
     return ByteBuffer.allocate(length).putInt(row).array();

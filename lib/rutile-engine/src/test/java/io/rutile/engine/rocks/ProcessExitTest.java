@@ -20,7 +20,9 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process exits, with its status, although RocksDB's threads are attached to the JVM. */
+/**
+ * Tests that a process exits with its status even though RocksDB's threads are attached to the JVM.
+ */
 @EnabledOnOs(
     value = OS.LINUX,
     architectures = {"amd64", "aarch64"})

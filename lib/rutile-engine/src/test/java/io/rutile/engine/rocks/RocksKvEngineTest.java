@@ -510,7 +510,7 @@ class RocksKvEngineTest {
     }
   }
 
-  /** Scans, holding the cursor for only 100 entries at a time. */
+  /** Scans in place, releasing the cursor after every 100 entries. */
   private static long sumInPlace(EngineSnapshot snapshot) {
     long sum = 0;
     try (InPlaceCursor cursor =

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** SST files in snapshots and backups must be readable by TiKV, whose RocksDB is older. */
 class SstCompatibilityTest {
-  /** The end of the table property's name. Its value follows in the file. */
+  /** The suffix of the table property's name. The property's value follows it in the file. */
   private static final String UNIFORM_BLOCKS = "uniform.blocks";
 
   private static final int ROWS = 20_000;

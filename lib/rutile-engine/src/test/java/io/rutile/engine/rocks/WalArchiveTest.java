@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The deletion of a WAL file after its writes are flushed. */
+/** Tests the deletion of WAL files whose writes have been flushed. */
 class WalArchiveTest {
   private static final byte[] KEY = {'k'};
   private static final int VALUE_BYTES = 3 << 20;
@@ -93,7 +93,7 @@ class WalArchiveTest {
     return RocksKvEngine.open(data, RocksConfig.defaults(8 << 20));
   }
 
-  /** Returns the WAL that has the write. */
+  /** Writes a value and returns the WAL file that contains it. */
   private static Path write(RocksKvEngine engine, Path data) throws IOException {
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.put(Cf.DEFAULT, KEY, new byte[VALUE_BYTES]);

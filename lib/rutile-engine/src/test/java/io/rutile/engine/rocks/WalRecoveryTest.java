@@ -42,12 +42,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whatever happens to the WAL, the engine either opens with a prefix of its writes or refuses to
- * open.
+ * Tests that after any WAL corruption the engine either opens with a prefix of its writes or fails
+ * to open.
  */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
-@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // RocksDB may spin
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // RocksDB may loop forever.
 class WalRecoveryTest {
   private static final List<Cf> FAMILIES = List.of(Cf.DEFAULT, Cf.LOCK, Cf.WRITE);
   private static final int SECTOR_BYTES = 512;
@@ -116,7 +116,8 @@ class WalRecoveryTest {
       }
     } catch (EngineException e) {
       if (!EngineException.isCorruption(e) || !closedWalIsCorrupt) {
-        throw e; // a power cut can do anything to the newest WAL
+        throw e; // Corruption of the newest WAL looks like a power loss, so it must not fail the
+                 // open.
       }
     }
   }
@@ -302,7 +303,7 @@ class WalRecoveryTest {
     return wals().getFirst();
   }
 
-  /** The WAL of another engine, with one write for each size. */
+  /** Returns the WAL of a separate engine after one write of each size. */
   private byte[] walOf(int... valueBytes) throws IOException {
     Path twin = Files.createTempDirectory(directory, "twin");
     try (RocksKvEngine engine = RocksKvEngine.open(twin, RocksConfig.small(), Map.of(), keys)) {
@@ -313,7 +314,7 @@ class WalRecoveryTest {
     return Files.readAllBytes(EngineDirectory.walFiles(twin).getFirst());
   }
 
-  /** The offsets on disk of an intact file's fragments. */
+  /** Returns the on-disk offsets of the fragment headers in an intact log file. */
   private List<Integer> headers(Path log) throws IOException {
     byte[] bytes;
     try (InputStream in = files().read(log)) {
@@ -355,7 +356,7 @@ class WalRecoveryTest {
     return ("key" + (1000 + number)).getBytes(UTF_8);
   }
 
-  /** Oldest first. */
+  /** Returns the WAL files, oldest first. */
   private List<Path> wals() throws IOException {
     return EngineDirectory.walFiles(db).reversed();
   }

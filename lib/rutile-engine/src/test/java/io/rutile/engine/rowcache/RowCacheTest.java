@@ -78,7 +78,7 @@ class RowCacheTest {
     }
   }
 
-  /** Offers twice, since the first offer may not be admitted. */
+  /** Offers the row twice, because the cache may not admit it the first time. */
   private static void keep(EngineSnapshot snapshot, Cf cf, String key, CachedRow row) {
     snapshot.keep(cf, bytes(key), row);
     snapshot.keep(cf, bytes(key), row);

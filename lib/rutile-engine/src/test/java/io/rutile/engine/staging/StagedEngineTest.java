@@ -51,7 +51,7 @@ class StagedEngineTest {
   private boolean diskFull;
   private int firstOwner;
 
-  /** Runs before and after each write to the engine beneath. */
+  /** Runs before and after each write to the underlying engine. */
   private Runnable aroundWrite = () -> {};
 
   /** The number of changes made by a compaction filter, which the engine does not count. */
@@ -209,7 +209,7 @@ class StagedEngineTest {
     assertThat(contents(stored)).isEqualTo(contents(model));
   }
 
-  /** Changes only keys that the lane owns. */
+  /** Returns a random batch that changes only keys owned by the lane. */
   private EncodedBatch laneBatch(SplittableRandom random, int lane) {
     EncodedBatch batch = new EncodedBatch();
     batch.setLane(lane);
@@ -251,7 +251,7 @@ class StagedEngineTest {
     diskFull = false;
   }
 
-  /** A write either succeeds or changes nothing. */
+  /** Attempts a write, which must either succeed or change nothing. */
   private void tryWrite(EncodedBatch batch) {
     try {
       engine.write(batch, false);

@@ -35,7 +35,7 @@ class NetworkBuffersTest {
     }
     BufferAccount busy = call(connect(), "busy", 10 * MB + MB / 2);
     assertThat(busy.admit()).isTrue();
-    assertThat(busy.admit()).isTrue(); // the victims have not freed their buffers yet
+    assertThat(busy.admit()).isTrue(); // The evicted calls have not freed their buffers yet.
     assertThat(evicted).containsExactly("a", "b");
   }
 

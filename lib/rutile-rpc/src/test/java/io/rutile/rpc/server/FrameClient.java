@@ -15,7 +15,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Speaks HTTP/2 frame by frame, because a gRPC client never sends half a message. */
+/** A client that sends raw HTTP/2 frames, because a gRPC client never sends a partial message. */
 final class FrameClient implements AutoCloseable {
   final Socket socket;
   private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();

@@ -72,7 +72,10 @@ class FrozenClientTest {
 
         try (FrameClient late = new FrameClient(server)) {
           call(late);
-          leaked.socket.getInputStream().readAllBytes(); // until the server closes it
+          leaked
+              .socket
+              .getInputStream()
+              .readAllBytes(); // Blocks until the server closes the connection.
           assertThat(cancelled.availablePermits()).isZero();
         }
       }
@@ -147,7 +150,7 @@ class FrozenClientTest {
     started.acquire();
   }
 
-  /** A server allocates its large buffers outside the pool. */
+  /** Returns the direct memory used by large buffers, which a server allocates outside the pool. */
   private static long largeBytes() {
     return UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
   }

@@ -12,7 +12,8 @@ final class SelfSigned {
 
   private SelfSigned() {}
 
-  @SuppressWarnings("deprecation") // Its replacement is in a separate library.
+  @SuppressWarnings(
+      "deprecation") // The replacement for SelfSignedCertificate is in a separate library.
   static TlsIdentity identity() throws CertificateException {
     var files = new io.netty.handler.ssl.util.SelfSignedCertificate(NAME, "EC", 256);
     Path certificate = files.certificate().toPath();

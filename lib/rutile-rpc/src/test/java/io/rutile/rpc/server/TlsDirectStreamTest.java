@@ -52,7 +52,10 @@ class TlsDirectStreamTest extends DirectStreamTest {
         .overrideAuthority(SelfSigned.NAME);
   }
 
-  /** Shorter, because AES is slow without the optimizing compiler. */
+  /**
+   * Sends fewer bursts than the inherited test, because AES is slow without the optimizing
+   * compiler.
+   */
   @Override
   @Seeds(1)
   void streamsOfMixedSizesShareAConnectionInOrder(long seed) throws Exception {
@@ -96,7 +99,8 @@ class TlsDirectStreamTest extends DirectStreamTest {
   private BlockingClientCall<BytesValue, BytesValue> open(
       Role role, MethodDescriptor<BytesValue, BytesValue> method) {
     grant(role);
-    channel = client().flowControlWindow(1 << 20).build(); // a fixed window needs no pings
+    channel =
+        client().flowControlWindow(1 << 20).build(); // A fixed window avoids auto-tuning pings.
     return ClientCalls.blockingBidiStreamingCall(channel, method, CallOptions.DEFAULT);
   }
 

@@ -156,7 +156,7 @@ class TransportMemoryTest {
       awaitMegabytes(5);
       clock.advanceMillis(1000);
       Call stalled = stall(connect(), 4);
-      slow.widenWindow(stream, 100); // too little to free a buffer
+      slow.widenWindow(stream, 100); // This is too little to free a buffer.
       slow.ping();
 
       Call healthy = new Call(connect(), 4);
@@ -257,7 +257,7 @@ class TransportMemoryTest {
   @Test
   void smallQueuedRequestsCountAfterGrpcHasMergedThem() throws Exception {
     try (FrameClient client = new FrameClient(server)) {
-      client.send(Http2FrameTypes.SETTINGS, 1, 0, new byte[0]); // acknowledges the window
+      client.send(Http2FrameTypes.SETTINGS, 1, 0, new byte[0]); // Acknowledge the server's window.
       int stream = client.announce(0);
       client.repeat(2_000, 0, stream, new byte[500]);
       // This frame makes gRPC merge the earlier ones.
@@ -326,11 +326,13 @@ class TransportMemoryTest {
             .transportLimits(proxied, 32)
             .start()) {
       Call unread = new Call(connect(proxy), 2);
-      await().until(() -> proxied.usedBytes() / MB == 3); // the response and a window
+      await()
+          .until(
+              () -> proxied.usedBytes() / MB == 3); // The proxy holds the response plus one window.
       unread.grpc.request(1);
       await().until(() -> proxied.usedBytes() == 0);
 
-      unread.grpc.sendMessage(new byte[7 * MB]); // the target has stopped reading
+      unread.grpc.sendMessage(new byte[7 * MB]); // The target has stopped reading.
       await().until(() -> buffers.usedBytes() > MB && proxied.usedBytes() == 7 * MB);
       clock.advanceMillis(1000);
       Call other = new Call(connect(proxy), 6);
@@ -396,7 +398,7 @@ class TransportMemoryTest {
   @Test
   void tinyResponsesCountWithTheirOverheadUntilTheyAreRead() {
     try (OnePortServer echo = serving((call, _) -> echo(call)).start()) {
-      Call slow = new Call(connect(echo), 70_000); // fills the window
+      Call slow = new Call(connect(echo), 70_000); // The first response fills the window.
       for (int i = 0; i < 1000; i++) {
         slow.grpc.sendMessage(new byte[1]);
       }
@@ -407,14 +409,14 @@ class TransportMemoryTest {
     }
   }
 
-  /** A call whose response has been unread for a second. */
+  /** Starts a call and leaves its response unread for a second. */
   private Call stall(ManagedChannel channel, int megabytes) throws Exception {
     long held = buffers.usedBytes() / MB + megabytes;
     Call unread = new Call(channel, megabytes);
     // On a channel that is still connecting, later calls can overtake this one's request.
     await().until(() -> buffers.usedBytes() / MB >= held);
     for (int i = 0; i < 2; i++) {
-      new Call(channel, 0).accepted.get(); // lets the server send all that it can
+      new Call(channel, 0).accepted.get(); // A round trip lets the server send all that it can.
     }
     clock.advanceMillis(1000);
     return unread;

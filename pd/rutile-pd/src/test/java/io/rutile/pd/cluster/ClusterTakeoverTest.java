@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A new PD leader must not draw conclusions from an incomplete region map. Here it inherits no
+ * Tests that a new PD leader does not act on an incomplete region map. The leader inherits no
  * regions from its predecessor, and the clock is manual.
  */
 class ClusterTakeoverTest {
@@ -233,7 +233,7 @@ class ClusterTakeoverTest {
   @Test
   void aForcedRemovalIgnoresTheStoreCountAndCannotBeUndone() {
     cluster.stores().remove(4, true);
-    reportStore(3, 1); // also runs the loop, which applies the removal
+    reportStore(3, 1); // This also runs the loop, which applies the removal.
     assertThatThrownBy(() -> cluster.stores().remove(3, false)).hasMessageContaining("can not");
     cluster.stores().remove(3, true);
     cluster.loop().runOnce();

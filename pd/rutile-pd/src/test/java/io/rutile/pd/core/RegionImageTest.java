@@ -134,7 +134,7 @@ class RegionImageTest {
     }
   }
 
-  /** Two consecutive splits, whose heartbeats arrive in any order. */
+  /** Tests two consecutive splits whose heartbeats arrive in any order. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
   void everyKeyHasARegionDuringSplit(long seed) {

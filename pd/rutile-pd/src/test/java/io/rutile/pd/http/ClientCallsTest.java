@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Tests the calls of PD's Go HTTP client for which more than the shape of the response matters. */
+/**
+ * Tests the behavior of the routes that PD's Go HTTP client calls, beyond the shape of their
+ * responses.
+ */
 class ClientCallsTest {
   private static final String V1 = "/pd/api/v1";
   private static final String KEYSPACE = "/pd/api/v2/keyspaces/DEFAULT/config";
@@ -92,7 +95,9 @@ class ClientCallsTest {
     assertResponse("POST", V1 + "/config", "{\"pd-server.trace-flow\": true}", 400, "not found");
   }
 
-  /** Stores do not report network slowness, so the setting is rejected by name. */
+  /**
+   * Stores do not report network slowness, so PD rejects the setting with an error that names it.
+   */
   @Test
   void networkSlowStoreDetectionIsRejected() {
     String page = V1 + "/scheduler-config/evict-slow-store-scheduler";

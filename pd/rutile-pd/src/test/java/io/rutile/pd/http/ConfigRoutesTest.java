@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Configuration changes over HTTP, and their effects. */
+/** Tests configuration changes over HTTP, and their effects. */
 class ConfigRoutesTest {
   private static final String CONFIG = "/pd/api/v1/config";
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Resource groups and controller settings over HTTP, as pd-ctl and operators use them. */
+/** Tests resource groups and controller settings over HTTP, as pd-ctl and operators use them. */
 class ResourceRoutesTest {
   private static final String CONFIG = "/resource-manager/api/v1/config";
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Placement rules and region labels over HTTP, as TiDB and pd-ctl use them. */
+/** Tests placement rules and region labels over HTTP, as TiDB and pd-ctl use them. */
 class RuleRoutesTest {
   private static final String CONFIG = "/pd/api/v1/config";
 

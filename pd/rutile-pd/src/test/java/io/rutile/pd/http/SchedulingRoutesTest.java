@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The HTTP routes for schedulers, operators, hot regions, store limits and metrics. */
+/** Tests the HTTP routes for schedulers, operators, hot regions, store limits and metrics. */
 class SchedulingRoutesTest {
   private static final String V1 = "/pd/api/v1";
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An unsafe recovery that is started over HTTP and driven by a store's heartbeats. */
+/** Tests an unsafe recovery that is started over HTTP and driven by a store's heartbeats. */
 class UnsafeRoutesTest {
   private static final String PATH = "/pd/api/v1/admin/unsafe/remove-failed-stores";
 

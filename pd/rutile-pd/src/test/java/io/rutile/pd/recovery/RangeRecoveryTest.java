@@ -311,7 +311,10 @@ class RangeRecoveryTest {
     assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(0), 10L));
   }
 
-  /** Stores 2, 3 and 4 sent their last heartbeats 2, 3 and 4 seconds ago. */
+  /**
+   * Returns a cluster image in which stores 2, 3 and 4 sent their last heartbeats 2, 3 and 4
+   * seconds ago.
+   */
   private static ClusterImage imageWith(RegionInfo region, Long... corrupt) {
     LongTree<StoreInfo> stores = LongTree.empty();
     for (long id = 2; id <= 4; id++) {
@@ -342,7 +345,8 @@ class RangeRecoveryTest {
   }
 
   /**
-   * Sends a report from both stores, and returns the plans that ask for more than another report.
+   * Sends a report from both stores. Returns the resulting plans, except those that only request
+   * another report.
    */
   private Map<Long, RecoveryPlan> round() {
     step++;

@@ -47,7 +47,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
   final ManualClock clock = new ManualClock(1_700_000_000_000L);
   final UnsafeRecovery recovery = new UnsafeRecovery(clock, this);
 
-  /** The peers of each live store, by region. */
+  /** The peers by store ID and region ID. Contains only live stores. */
   final Map<Long, Map<Long, SimPeer>> stores = new TreeMap<>();
 
   /** Every plan that was sent, as {@code store: plan}. */

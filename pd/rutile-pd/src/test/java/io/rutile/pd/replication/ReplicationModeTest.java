@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** DR auto-sync between two data centers: east with stores 1 and 2, and west with store 3. */
+/** Tests DR auto-sync between two data centers: east with stores 1 and 2, and west with store 3. */
 class ReplicationModeTest {
   private static final DrAutoSyncConfig DR =
       new DrAutoSyncConfig(

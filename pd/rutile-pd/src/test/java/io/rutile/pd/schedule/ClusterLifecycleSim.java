@@ -18,9 +18,9 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 
 /**
- * Simulates a month of a three-zone cluster with default settings. Each {@link Event} happens once,
- * in an order and on stores chosen by a seed, and the quiet days in between are skipped. {@link
- * SchedulingGoals} checks the outcome.
+ * Simulates a month of a three-zone cluster with default settings. Each {@link Event} happens once.
+ * The seed determines their order and the affected stores, and the idle days in between are
+ * skipped. {@link SchedulingGoals} checks the outcome.
  */
 final class ClusterLifecycleSim {
   private static final int ZONES = 3;
@@ -28,7 +28,10 @@ final class ClusterLifecycleSim {
   private static final int MINUTE = 60;
   private static final int DAY = 86_400;
 
-  /** Longer than PD takes to see the effect of a move on free space. */
+  /**
+   * The idle time after which the cluster counts as settled. It is longer than PD takes to see the
+   * effect of a move on free space.
+   */
   private static final int QUIET_SECONDS = 11 * MINUTE;
 
   /** The time from a command to the heartbeat with its result, unless it needs a snapshot. */
@@ -212,7 +215,7 @@ final class ClusterLifecycleSim {
     return ids.get(random.nextInt(ids.size()));
   }
 
-  /** Picks a store whose zone has others to take over. */
+  /** Picks a store whose zone has enough other stores to take over its replicas. */
   private long spareStore() {
     return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
   }
@@ -269,7 +272,10 @@ final class ClusterLifecycleSim {
     rebalance();
   }
 
-  /** Keeps the stores that could take the replicas busy, until PD reports the stall. */
+  /**
+   * Takes the store offline while every possible target store is busy, and waits for PD to report
+   * the stall.
+   */
   private void beginBlockedRemoval(long store) {
     sim.busy.addAll(storesIn(zone(store)));
     run(MINUTE);
@@ -299,7 +305,7 @@ final class ClusterLifecycleSim {
         (double) bytes / storesIn(zone(store)).size() / sim.store(store).snapshotBytesPerSecond();
     long copied = sim.replicas.copiedBytes;
     long began = sim.second();
-    // The patrol finds this work, so its pace matters here.
+    // The region patrol finds the replicas to move, so its speed matters here.
     sim.idleTickMillis = Math.min(1000, idleTickMillis / 7);
     runUntil(
         "store " + store + " is empty",
@@ -314,7 +320,10 @@ final class ClusterLifecycleSim {
     goals.record(Goal.BYTES_MOVED, (double) (sim.replicas.copiedBytes - copied) / bytes);
   }
 
-  /** Timed until the store has nine tenths of its final size, which is when PD lets it serve. */
+  /**
+   * Adds a store, and measures the time until it reaches 90% of its final size, which is when PD
+   * marks it as serving.
+   */
   private void scaleOut() {
     long copied = sim.replicas.copiedBytes;
     SimStore store = sim.store(addStore());

@@ -323,7 +323,7 @@ class DamagedPeersTest {
     assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
   }
 
-  /** Runs until store 2's peer of region 1 is demoted, and returns the peers from before. */
+  /** Runs until store 2's peer of region 1 is demoted. Returns the region's original peers. */
   private List<Peer> beginRemoval() {
     List<Peer> before = sim.regions.get(1L).getPeersList();
     damage(2, 1);
@@ -333,7 +333,10 @@ class DamagedPeersTest {
     return before;
   }
 
-  /** PD replaces store 2's peer of region 1 with a learner, but the store keeps the old replica. */
+  /**
+   * Runs until PD has replaced store 2's peer of region 1 with a learner, while the store still
+   * holds the old replica.
+   */
   private void missRemoval() {
     damage(2, 1);
     sim.staleDamaged.put(2L, List.of(1L));
@@ -420,7 +423,7 @@ class DamagedPeersTest {
     start(stores, rules, Map.of(), Map.of());
   }
 
-  /** All stores are in one zone. */
+  /** Starts a cluster whose stores are all in one zone. */
   private void start(
       int stores, boolean rules, Map<String, Object> schedule, Map<String, Object> replication) {
     sim =

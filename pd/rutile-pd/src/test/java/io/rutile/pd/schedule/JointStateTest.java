@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Region 1 is in a joint state, and PD's first command to leave it was lost. */
+/** Tests a region that stays in a joint state because PD's first command to leave it was lost. */
 class JointStateTest {
   private final PdSim sim =
       new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", Map.of("replica-schedule-limit", 0))), 7);

@@ -100,7 +100,7 @@ final class PdSim {
   /** Whether leaders report the peers of dead stores as down, as they do after a while. */
   boolean reportsDownPeers = true;
 
-  /** Maps each corrupt peer to its region. */
+  /** Maps each corrupt peer's ID to its region ID. */
   final Map<Long, Long> damaged = new TreeMap<>();
 
   /**
@@ -129,7 +129,10 @@ final class PdSim {
   /** The stores' {@code max-peer-down-duration}. */
   Duration peerDownAfter = Duration.ofSeconds(1);
 
-  /** A real PD ticks 100 times a second, so its patrol and schedulers are faster. */
+  /**
+   * A real PD ticks 100 times a second, so its patrol and schedulers run faster than the simulated
+   * ones.
+   */
   int ticksPerSecond = 5;
 
   /** Whether a region reports a command's result at the next tick, rather than the next second. */
@@ -141,7 +144,7 @@ final class PdSim {
   /** The default region size. */
   long regionMib = 96;
 
-  /** Peers that were added in this run and removed again. */
+  /** The number of peers that were added in this run and removed again. */
   int pingPongs;
 
   /** Called with every region heartbeat. */
@@ -327,7 +330,8 @@ final class PdSim {
   }
 
   /**
-   * Places the regions round-robin, each on {@code replicas} consecutive stores. The first leads.
+   * Places the regions round-robin, each on {@code replicas} consecutive stores, with the leader on
+   * the first.
    */
   void spreadRegions(int count, int replicas, long... over) {
     for (int i = 0; i < count; i++) {
@@ -456,7 +460,7 @@ final class PdSim {
     return spread(store -> image().regions().onStore(store).regionCount());
   }
 
-  /** Load of the stores, in the bytes that their leaders read and their peers write. */
+  /** Returns the spread of the bytes that each store's leaders read. */
   Spread readSpread() {
     return spread(store -> carried(store, true));
   }

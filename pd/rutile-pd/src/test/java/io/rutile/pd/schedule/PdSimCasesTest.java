@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The named cases of TiKV PD's simulator, on 10 to 100 stores. Each converges within a bound and
- * then stays idle. No region ever loses its quorum (the simulation checks that at each membership
- * change), and no added peer is removed again.
+ * Runs the named cases of TiKV PD's simulator, on 10 to 100 stores. Each case must converge within
+ * a time limit and then stay idle. No region ever loses its quorum (the simulation checks that at
+ * each membership change), and no added peer is removed again.
  */
 @Tag("night")
 class PdSimCasesTest {
@@ -320,7 +320,7 @@ class PdSimCasesTest {
     assertThat(isReplicated(sim, 3)).isTrue();
   }
 
-  /** Each table spans three regions. */
+  /** Returns the start key of a region, with three regions per table. */
   private static ByteString ofTable(long region) {
     long table = 100 + region / 3;
     ByteBuffer key = ByteBuffer.allocate(1 + 2 * Long.BYTES).put((byte) 't');

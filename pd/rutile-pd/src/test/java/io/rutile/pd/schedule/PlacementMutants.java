@@ -24,9 +24,9 @@ final class PlacementMutants {
   private PlacementMutants() {}
 
   /**
-   * A bug, and the test that must catch it.
+   * A mutant, and the test that must catch it.
    *
-   * @param test a method of {@link ReplicaIsolationTest} or {@link StoreStatesTest}
+   * @param test the name of a method of {@link ReplicaIsolationTest} or {@link StoreStatesTest}
    */
   record Planted(Class<?> tests, String test, Mutant mutant) {}
 

@@ -17,7 +17,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Measures a {@link ClusterLifecycleSim}, and collects the goals that it misses. */
+/** Measures a {@link ClusterLifecycleSim}, and collects the goals that it fails to meet. */
 final class SchedulingGoals {
   /** Each goal's limit is the highest value that passes. */
   enum Goal {
@@ -60,12 +60,15 @@ final class SchedulingGoals {
     }
   }
 
-  /** PD's window of five heartbeats, plus one more heartbeat. */
+  /**
+   * The minutes until a load counts as steady: PD's window of five heartbeats, plus one more
+   * heartbeat.
+   */
   private static final int STEADY_MINUTES = 6;
 
   /**
-   * The smallest cluster in which write load is compared across zones. Every zone takes every
-   * write, so in a smaller cluster, the stores of a zone that is one or two stores short must
+   * The minimum number of stores for comparing write load across zones. Every zone receives every
+   * write, so in a smaller cluster the stores of a zone with one or two fewer stores necessarily
    * exceed the mean.
    */
   private static final int EVEN_ZONES_STORES = 45;

@@ -70,7 +70,7 @@ final class SimReplicas {
     }
   }
 
-  /** How a region counts toward its stores' totals. */
+  /** The region and size that were last added to its stores' totals. */
   private record Counted(Region region, long bytes) {}
 
   long copiedBytes;
@@ -104,7 +104,7 @@ final class SimReplicas {
     return sizes.getOrDefault(regionId, sim.regionMib << 20);
   }
 
-  /** Gives the region its own size, which splits and merges then account for. */
+  /** Sets the region's size, overriding the default. Later splits and merges divide and add it. */
   void resize(long regionId, long bytes) {
     sizes.put(regionId, bytes);
     dirty.add(regionId);
@@ -173,7 +173,7 @@ final class SimReplicas {
         && region.getPeersList().stream().anyMatch(peer -> peer.getId() == copy.peer.getId());
   }
 
-  /** Counts the requests since the last call. */
+  /** Adds the traffic since the last call to the load counters. */
   void serve() {
     sim.traffic.keySet().forEach(this::serve);
     servedSecond = sim.second();
@@ -226,7 +226,7 @@ final class SimReplicas {
     }
   }
 
-  /** Regions whose leader has died elect any live voter. */
+  /** Elects a random live voter in each region whose leader has died. */
   void elect() {
     for (Region region : sim.regions.values()) {
       if (sim.dead.contains(sim.leaders.get(region.getId()))) {

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * PD schedules according to the constraints that stores report, falls back when a store refuses a
- * command, and reports stalls.
+ * Tests that PD schedules according to the constraints that stores report, falls back when a store
+ * rejects a command, and reports stalls.
  */
 class StoreConstraintsTest {
   private static final long MIB = 1 << 20;

@@ -19,14 +19,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * No operator, including a merge, moves peers or leaders to a store that is being drained of them.
+ * Tests that no operator, including a merge, moves peers or leaders to a store that is being
+ * drained.
  */
 class StoreStatesTest {
   private static final String EVICT = "evict-leader-scheduler";
 
   private final PdSim sim = mergingSim(30);
 
-  /** Mergeable regions, each on three of the stores 1 to 5. */
+  /** Returns a cluster of mergeable regions, each on three of the stores 1 to 5. */
   private static PdSim mergingSim(long regionMib) {
     Map<String, ?> schedule = Map.of("max-merge-region-size", 200, "split-merge-interval", "20s");
     PdSim sim = new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", schedule)), 7);
@@ -144,7 +145,7 @@ class StoreStatesTest {
    */
   private static void assertNoLeaderMovesToStore3(Consumer<PdSim> fault) {
     PdSim sim = mergingSim(200);
-    sim.store(3).reportsConstraints = false; // like TiKV
+    sim.store(3).reportsConstraints = false; // TiKV reports no constraints.
     sim.runSeconds(1);
     fault.accept(sim);
     sim.runSeconds(10);
@@ -193,7 +194,7 @@ class StoreStatesTest {
 
   @Test
   void aHotNeighborIsNotMerged() {
-    sim.heartbeatSeconds = 5; // hot before the first merge is due
+    sim.heartbeatSeconds = 5; // The region must become hot before the first merge is due.
     sim.regions.keySet().removeIf(id -> id > 2);
     sim.leaders.keySet().removeIf(id -> id > 2);
     sim.traffic.put(2L, new PdSim.Traffic(0, 0, 0, 50 << 20, 50_000));

@@ -28,7 +28,7 @@ class RegionScanTest {
         .build();
   }
 
-  /** Fails if the scan asks for more images than are given. */
+  /** Scans the given images in order, one per attempt. Fails if the scan needs more attempts. */
   private static RegionScan scan(List<KeyRange> ranges, int limit, RegionImage... images) {
     return RegionScan.run(List.of(images).iterator()::next, ranges, limit);
   }

@@ -229,7 +229,7 @@ class TakeOverTest {
     put("/ms/" + root.substring("/pd/".length()) + "tso/registry/a", "b");
     assertThatThrownBy(() -> PdImport.takeOver(config, urls)).hasMessageContaining("microservices");
     assertThat(leader()).isEqualTo("pd-0");
-    try (Socket silent = new Socket()) { // reserves a port without listening on it
+    try (Socket silent = new Socket()) { // Reserve a port without listening on it.
       silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       List<String> unreachable = List.of("http://127.0.0.1:" + silent.getLocalPort());
       assertThatThrownBy(() -> PdImport.takeOver(config, unreachable))

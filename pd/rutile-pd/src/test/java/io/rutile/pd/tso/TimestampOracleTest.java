@@ -37,7 +37,9 @@ class TimestampOracleTest {
     }
   }
 
-  /** Allocations, clock jumps both ways, restarts and leader changes in any order. */
+  /**
+   * Runs allocations, clock jumps in both directions, restarts and leader changes in random order.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
   void neverGoesBack(long seed) {

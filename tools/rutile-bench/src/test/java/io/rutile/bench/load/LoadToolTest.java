@@ -257,7 +257,7 @@ class LoadToolTest {
         1);
   }
 
-  /** 400 operations per second, with one in flight per lane. */
+  /** Returns a config for 400 operations per second, with one in flight per lane. */
   private static LoadConfig slow() {
     return new LoadConfig(
         Mode.RAW,

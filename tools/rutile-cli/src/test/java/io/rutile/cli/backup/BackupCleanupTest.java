@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
 class BackupCleanupTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  /** The longest that state left by a killed tool may last. */
+  /** The maximum lifetime of cluster state that a killed tool leaves behind. */
   private static final Duration MAX_TTL = Duration.ofMinutes(5);
 
   private static final byte[] ROW = "a".getBytes(StandardCharsets.UTF_8);
@@ -97,7 +97,7 @@ class BackupCleanupTest {
         .getMode();
   }
 
-  /** A restore blocks while imports are suspended. */
+  /** Suspends or resumes imports. A restore blocks while they are suspended. */
   private static void suspendImports(OneNode cluster, boolean on) {
     SuspendImportRPCResponse unused =
         ImportSSTGrpc.newBlockingStub(cluster.channel())

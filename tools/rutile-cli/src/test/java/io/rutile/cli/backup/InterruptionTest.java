@@ -67,7 +67,8 @@ class InterruptionTest {
   /**
    * Interrupts a backup while it waits for a lock in the second of two regions.
    *
-   * @param killed receives a copy of the directory as a killed process would have left it
+   * @param killed the path that receives a copy of the backup directory, as a killed process would
+   *     have left it
    */
   private void interruptBackup(OneNode source, Path location, Path killed) throws Exception {
     long lock = source.lock(Bytes.of("z").toByteArray());

@@ -57,7 +57,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a restore is either correct or refused. The tests share two clusters, and each uses
+ * Tests that a restore is either correct or rejected. The tests share two clusters, and each uses
  * its own key prefix.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -84,7 +84,7 @@ class RestoreChecksTest {
     target.close();
   }
 
-  /** Null deletes the key. */
+  /** Writes a key, or deletes it if {@code value} is null. */
   private static void write(OneNode cluster, String key, @Nullable String value) {
     long unused =
         withRetries(() -> {

@@ -131,7 +131,7 @@ public final class OneNode implements AutoCloseable {
     return pd.clientUrl().replace("http://", "");
   }
 
-  /** The application client, which closes with the cluster. */
+  /** Returns the application client, which is closed with the cluster. */
   public synchronized Rutile db() {
     if (db == null) {
       db = connect(LONG_TIMEOUT_OPTIONS);
@@ -147,7 +147,7 @@ public final class OneNode implements AutoCloseable {
     return shared().pdClient;
   }
 
-  /** A channel to the store. */
+  /** Returns a channel to the store. */
   public Channel channel() {
     return shared().channels.channel(store.address());
   }
@@ -159,12 +159,12 @@ public final class OneNode implements AutoCloseable {
     return shared;
   }
 
-  /** Another application client; close it before the cluster. */
+  /** Connects another application client. Close it before the cluster. */
   public Rutile connect(ClientOptions options) {
     return Rutile.connect(pd.clientUrl(), options);
   }
 
-  /** A low-level client; close it before the cluster. */
+  /** Creates a low-level client. Close it before the cluster. */
   public Client client() {
     return client(ChannelOptions.DEFAULT);
   }
@@ -173,7 +173,7 @@ public final class OneNode implements AutoCloseable {
     return new Client(options);
   }
 
-  /** Routes transactional keys of API V1. */
+  /** Returns a router for transactional keys in API V1. */
   public Router router() {
     return new Router(shared().cluster, Keyspace.TXN_V1);
   }
@@ -328,14 +328,15 @@ public final class OneNode implements AutoCloseable {
       Futures.awaitWrite(raw.putAll(entries, RawOps.NO_TTL));
     }
 
-    /** The store's services, without any retries. */
+    /** Returns a stub for the store's RPCs, without any retries. */
     public TikvGrpc.TikvBlockingStub tikv() {
       return TikvGrpc.newBlockingStub(channels.channel(store.address()))
           .withDeadlineAfter(LONG_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /**
-     * A request context for a raw key, once a new cluster's first splits and elections are done.
+     * Returns a request context for a raw key. Waits for a new cluster's initial splits and
+     * elections.
      */
     public Context context(byte[] key) {
       AtomicReference<RegionInfo> found = new AtomicReference<>();

@@ -165,8 +165,16 @@ class TikvCtlTest {
     byte[] key = KeyCodec.dataKey(KeyCodec.encode(VALUE));
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
         WriteBatch batch = engine.newWriteBatch()) {
-      put(batch, key, 30, new Write(WriteType.PUT, 25, null)); // its value is missing
-      put(batch, key, 50, new Write(WriteType.PUT, 45, new byte[0])); // its value is empty
+      put(
+          batch,
+          key,
+          30,
+          new Write(WriteType.PUT, 25, null)); // The value is missing from the default CF.
+      put(
+          batch,
+          key,
+          50,
+          new Write(WriteType.PUT, 45, new byte[0])); // An empty short value is valid.
       put(batch, key, 60, new Write(WriteType.DELETE, 55, null));
       batch.put(Cf.LOCK, key, Lock.builder(LockType.DELETE, VALUE, 55).build().encode());
       engine.write(batch, true);
@@ -291,7 +299,7 @@ class TikvCtlTest {
     Random random = new Random(seed);
     byte[] user = new byte[1 + random.nextInt(20)];
     random.nextBytes(user);
-    user[0] = 'z'; // same as the data key prefix
+    user[0] = 'z'; // The user key starts with the data key prefix.
     byte[] encoded = KeyCodec.encode(user);
     byte[] key = KeyCodec.dataKey(encoded);
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());

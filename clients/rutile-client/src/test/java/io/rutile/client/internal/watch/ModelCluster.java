@@ -24,10 +24,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A model of a cluster's change feeds, with all the freedom that the protocol gives TiKV: scans are
- * interleaved with new rows, heartbeats resend locks without their values, pipelined transactions
- * overwrite their locks, lookups are stale, and subscriptions end or fall silent at any time. Keys
- * are single bytes. Nothing happens outside {@link #step}, and all of it follows from the seed.
+ * A model of a cluster's change feeds that exercises everything the protocol allows TiKV to do:
+ * scans are interleaved with new rows, heartbeats resend locks without their values, pipelined
+ * transactions overwrite their locks, lookups are stale, and subscriptions end or stall at any
+ * time. Keys are single bytes. Events are delivered only in {@link #step}, and the seed determines
+ * all behavior.
  */
 final class ModelCluster implements Feeds {
   static final int KEYS = 12;

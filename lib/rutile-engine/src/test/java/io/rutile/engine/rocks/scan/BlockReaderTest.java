@@ -44,7 +44,7 @@ class BlockReaderTest {
 
   private final Cache cache = new LRUCache(1 << 20);
 
-  /** As after a start on a full disk, the replayed WAL stays in the memtable. */
+  /** Keeps the replayed WAL in the memtable, as after a start on a full disk. */
   private final Options options =
       new Options()
           .setCreateIfMissing(true)

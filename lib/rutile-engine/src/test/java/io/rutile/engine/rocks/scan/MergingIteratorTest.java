@@ -162,7 +162,8 @@ class MergingIteratorTest {
       WriteBatch deletes = engine.newWriteBatch();
       IntStream.range(2000, 12_000)
           .forEach(key -> deletes.delete(Cf.WRITE, Numbers.longBytes(key)));
-      deletes.put(Cf.WRITE, new byte[] {0}, new byte[1]); // So that the file spans the scan.
+      deletes.put(
+          Cf.WRITE, new byte[] {0}, new byte[1]); // This key makes the file span the scan's range.
       engine.write(deletes, false);
       if (flushed) {
         engine.flush();
@@ -325,8 +326,9 @@ class MergingIteratorTest {
   }
 
   /**
-   * Keys with long common prefixes, keys that are prefixes of others, and bytes that look like
-   * trailers. There are few enough that many are written or deleted more than once.
+   * Returns a random key. Keys have long common prefixes, can be prefixes of other keys, and
+   * contain bytes that look like trailers. The key space is small enough that many keys are written
+   * or deleted more than once.
    */
   private static byte[] key(SplittableRandom random) {
     byte[] key = new byte[random.nextInt(6) == 0 ? random.nextInt(5, 300) : random.nextInt(5, 9)];
@@ -444,7 +446,7 @@ class MergingIteratorTest {
     assertThat(OffHeap.toArray(value, valueLength)).as(at).isEqualTo(expected.value());
   }
 
-  /** Null if the scan falls back. */
+  /** Advances the iterator. Returns null if the scan falls back to RocksDB's iterator. */
   private static @Nullable Boolean next(MergingIterator merged) {
     try {
       return merged.next();
@@ -551,7 +553,7 @@ class MergingIteratorTest {
     }
   }
 
-  /** One batch gives all keys one value, so a snapshot sees one value. */
+  /** Sets all keys to the same value in one batch, so that every snapshot sees a single value. */
   private static void fill(RocksKvEngine engine, int version) {
     WriteBatch batch = engine.newWriteBatch();
     for (int i = 0; i < 5000; i++) {

@@ -25,7 +25,9 @@ public final class SimRules {
         Map.of("sim", new RuleGroup("sim", 10, true)));
   }
 
-  /** {@code voters} voters anywhere, and one more peer in a zone. */
+  /**
+   * Returns rules that place {@code voters} voters anywhere, and one more peer in the given zone.
+   */
   public static RuleSet votersAndOneInZone(int voters, RuleRole role, String zone) {
     return RuleSet.of(
         List.of(
