@@ -437,7 +437,8 @@ final class MetaSim {
         .thenAccept(now -> {
           if (!find(member, key)) {
             violation =
-                "member %d reads no %s behind a barrier".formatted(member.id, key.toStringUtf8());
+                "member %d does not see %s after a read barrier"
+                    .formatted(member.id, key.toStringUtf8());
           }
         });
   }

@@ -102,7 +102,7 @@ class MetaSimTest {
     assertThat(total.timestamps).isPositive();
     assertThat(total.writes).isPositive();
     assertThat(total.kills).isPositive();
-    assertThat(total.stoppedEmpty).as("founders that lost their volumes stop").isPositive();
+    assertThat(total.stoppedEmpty).as("wiped initial members stop").isPositive();
     assertThat(total.snapshots).as("members that lag get snapshots").isPositive();
   }
 }

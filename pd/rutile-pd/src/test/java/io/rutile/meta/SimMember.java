@@ -277,7 +277,7 @@ final class SimMember {
         throw new AssertionError(
             broken.getMessage(),
             broken); // An AssertionError cannot be mistaken for an expected error by a waiting
-                     // caller.
+        // caller.
       }
       exit(); // A leader noticed the data loss, which is the harmless outcome of the injected bug.
       return;

@@ -24,6 +24,8 @@ class FreePortTest {
             }
           });
     }
-    assertThat(free.get(60, TimeUnit.SECONDS)).as("it waited until then").isTrue();
+    assertThat(free.get(60, TimeUnit.SECONDS))
+        .as("the old server was closed before await returned")
+        .isTrue();
   }
 }

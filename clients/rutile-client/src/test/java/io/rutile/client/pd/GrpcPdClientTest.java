@@ -139,7 +139,7 @@ class GrpcPdClientTest {
     while (pd.discoveries.get() <= discoveries + 6) {
       LockSupport.parkNanos(1_000_000);
     }
-    assertThat(pd.tsoRequests.get()).as("requests to the silent leader").isEqualTo(requests + 1);
+    assertThat(pd.tsoRequests.get()).as("requests to the frozen leader").isEqualTo(requests + 1);
     return waiting;
   }
 

@@ -259,7 +259,7 @@ class ConfigMapperTest {
     Map<String, String> derived = Map.of("net.limits.threads", "8", "counter", "9");
     SampleConfig left = mapper.draft().with(Map.of("version", "2")).complete(derived);
     assertThat(left.net().limits().threads()).isEqualTo(8);
-    assertThat(left.counter()).as("which is not derived").isEqualTo(7);
+    assertThat(left.counter()).as("counter is not a derived setting").isEqualTo(7);
     Draft<SampleConfig> set = mapper.parse("x.toml", "net.limits.threads = 3", line -> {});
     assertThat(set.complete(derived).net().limits().threads()).isEqualTo(3);
     Draft<SampleConfig> typed = mapper.draft().with(Map.of("net.limits.threads", "4"));

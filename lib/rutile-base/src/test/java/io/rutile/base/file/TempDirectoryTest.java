@@ -39,7 +39,7 @@ class TempDirectoryTest {
     Path hardened = Files.createDirectory(directory.resolve("hardened"));
     assumeTrue(
         run("mount", "-t", "tmpfs", "-o", option, "none", hardened.toString()),
-        "no right to mount a file system");
+        "no permission to mount a file system");
     try {
       assertThat(TempDirectory.createExecutable("lib", List.of(hardened, directory)))
           .hasParent(directory);

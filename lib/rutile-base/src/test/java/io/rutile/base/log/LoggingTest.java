@@ -131,7 +131,7 @@ class LoggingTest {
   @Test
   void rotatesBySizeAndKeepsMaxBackups() throws Exception {
     Path file = dir.resolve("tikv.log");
-    Files.writeString(dir.resolve("tikv-notes.log"), "somebody else's");
+    Files.writeString(dir.resolve("tikv-notes.log"), "unrelated file");
     Logging.start(
         new LogConfig("info", "text", true, new LogConfig.LogFile(file.toString(), 1, 0, 2)));
     String filler = "x".repeat(64 << 10);

@@ -16,7 +16,7 @@ class RateLimiterTest {
   @Test
   void callersShareTheRate() {
     assertThat(limiter.reserve(50)).isEqualTo(SECOND / 2);
-    assertThat(limiter.reserve(50)).as("behind the first").isEqualTo(SECOND);
+    assertThat(limiter.reserve(50)).as("after the first caller").isEqualTo(SECOND);
     clock.advanceNanos(SECOND / 2);
     assertThat(limiter.reserve(100)).isEqualTo(SECOND / 2 + SECOND);
   }
@@ -40,7 +40,7 @@ class RateLimiterTest {
     assertThat(limiter.reserveOnCredit(1_000)).isZero();
     assertThat(limiter.reserveOnCredit(100)).isEqualTo(10 * SECOND);
     assertThat(limiter.reserveOnCredit(100, 2 * SECOND)).isEqualTo(2 * SECOND);
-    assertThat(limiter.reserveOnCredit(100)).as("the rest is forgiven").isEqualTo(3 * SECOND);
+    assertThat(limiter.reserveOnCredit(100)).as("the excess debt is dropped").isEqualTo(3 * SECOND);
   }
 
   @Test

@@ -103,7 +103,7 @@ class KvEngineContractTest {
   void multiGetReturnsValuesInKeyOrder() {
     put(Cf.WRITE, "a", "1");
     put(Cf.WRITE, "c", "");
-    put(Cf.DEFAULT, "b", "other family");
+    put(Cf.DEFAULT, "b", "other CF");
     List<byte[]> keys = List.of(bytes("c"), bytes("b"), bytes("a"), bytes("a"));
     try (EngineSnapshot snapshot = engine().snapshot()) {
       put(Cf.WRITE, "b", "later");

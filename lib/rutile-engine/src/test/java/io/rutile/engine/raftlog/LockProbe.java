@@ -24,7 +24,7 @@ final class LockProbe {
               .start();
       int status = probe.waitFor();
       if (status != 0 && status != LOCKED) {
-        throw new IllegalStateException("the probe ended with " + status);
+        throw new IllegalStateException("the probe exited with status " + status);
       }
       return status == LOCKED;
     } catch (java.io.IOException | InterruptedException e) {

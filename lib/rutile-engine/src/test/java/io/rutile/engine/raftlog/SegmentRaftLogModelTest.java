@@ -114,7 +114,7 @@ class SegmentRaftLogModelTest {
     Path last = log.activeSegment().path;
     log.close();
     for (int attempt = 0; attempt < 10; attempt++) {
-      Path corrupted = temporary.resolve("damaged-" + attempt);
+      Path corrupted = temporary.resolve("corrupt-" + attempt);
       copy(directory, corrupted);
       corruptOneFile(corrupted, last.getFileName().toString(), end, random);
       Map<Long, String> found;

@@ -243,7 +243,7 @@ class SegmentRaftLogTest {
               e -> assertThat(e.kind()).isEqualTo(EngineException.Kind.LOCKED))
           .hasMessageContaining(directory.toString());
       assertThat(LockProbe.isLocked(directory))
-          .as("for other processes, also after this one has tried twice")
+          .as("still locked for other processes after the failed second open")
           .isTrue();
     }
     assertThat(LockProbe.isLocked(directory)).isFalse();

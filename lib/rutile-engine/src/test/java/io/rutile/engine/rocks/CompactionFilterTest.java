@@ -52,7 +52,7 @@ class CompactionFilterTest {
       public boolean needsValue(byte[] key) {
         seen.incrementAndGet();
         if (broken) {
-          throw new IllegalStateException("cannot judge");
+          throw new IllegalStateException("injected filter failure");
         }
         return key[key.length - 1] == '0';
       }
@@ -201,7 +201,7 @@ class CompactionFilterTest {
   void theProcessExitsAfterFilteredCompactions(String filtered, String end) throws Exception {
     Process process = start(filtered, end);
     try {
-      assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("ends").isTrue();
+      assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("the process exits").isTrue();
       assertThat(process.exitValue()).isZero();
     } finally {
       process.destroyForcibly();
@@ -221,7 +221,7 @@ class CompactionFilterTest {
       }
       process.waitFor(laterMillis, TimeUnit.MILLISECONDS);
       process.destroy();
-      assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("ends").isTrue();
+      assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("the process exits").isTrue();
       assertThat(process.exitValue()).isEqualTo(ENDED_BY_SIGNAL);
     } finally {
       process.destroyForcibly();

@@ -62,7 +62,7 @@ class DiskFullTest {
     disk = Files.createDirectory(temporary.resolve("disk"));
     String limits = "size=" + DISK_BYTES + ",nr_inodes=" + INODES;
     mounted = run("mount", "-t", "tmpfs", "-o", limits, "none", disk.toString());
-    assumeTrue(mounted, "no right to mount a file system");
+    assumeTrue(mounted, "no permission to mount a file system");
     Files.write(disk.resolve("ballast"), new byte[BALLAST_BYTES]);
   }
 
@@ -451,7 +451,7 @@ class DiskFullTest {
         return acknowledged + 1;
       } catch (EngineException e) {
         assertThat(e.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
-        assertThat(System.nanoTime()).as("still refused: %s", e).isLessThan(deadline);
+        assertThat(System.nanoTime()).as("writes still fail: %s", e).isLessThan(deadline);
         TimeUnit.MILLISECONDS.sleep(100);
       }
     }

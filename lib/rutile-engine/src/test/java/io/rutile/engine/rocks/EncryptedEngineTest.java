@@ -41,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class EncryptedEngineTest {
-  private static final String SECRET = "a text that nobody else may read";
+  private static final String SECRET = "plaintext that must be encrypted";
 
   @TempDir Path directory;
 

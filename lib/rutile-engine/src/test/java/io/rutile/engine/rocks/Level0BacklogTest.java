@@ -34,7 +34,9 @@ class Level0BacklogTest {
         engine.flush();
       }
       engine.maintain();
-      assertThat(engine.isLevel0Backlogged()).as("no compaction would end the wait").isFalse();
+      assertThat(engine.isLevel0Backlogged())
+          .as("no backlog while compactions are disabled")
+          .isFalse();
 
       engine.configure(normal);
       engine.maintain();

@@ -117,7 +117,7 @@ class WalRecoveryTest {
     } catch (EngineException e) {
       if (!EngineException.isCorruption(e) || !closedWalIsCorrupt) {
         throw e; // Corruption of the newest WAL looks like a power loss, so it must not fail the
-                 // open.
+        // open.
       }
     }
   }

@@ -157,7 +157,9 @@ class ClusterTakeoverTest {
     cluster.loop().runOnce();
 
     assertThat(cluster.image().store(3)).isNull();
-    assertThat(cluster.image().store(4)).as("silent for as long").isNotNull();
+    assertThat(cluster.image().store(4))
+        .as("a store that is only disconnected is kept")
+        .isNotNull();
     takeOver();
     assertThat(cluster.image().store(3)).isNull();
   }

@@ -158,7 +158,7 @@ class RegionImageTest {
       }
     }
     assertThat(image.isComplete()).isTrue();
-    assertThat(image.remove(4).find(key(10))).as("nothing superseded is left").isNull();
+    assertThat(image.remove(4).find(key(10))).as("no superseded region remains").isNull();
   }
 
   @Test

@@ -129,7 +129,9 @@ class GcStatesTest {
     gc.advanceTxnSafePoint(own, 3000);
 
     assertThat(gc.updateService(ALL, "native_br", 3600, 2000).minSafePoint()).isEqualTo(3000);
-    assertThat(gc.advanceTxnSafePoint(ALL, 4000).now()).as("came too late").isEqualTo(4000);
+    assertThat(gc.advanceTxnSafePoint(ALL, 4000).now())
+        .as("the rejected backup does not block GC")
+        .isEqualTo(4000);
 
     assertThat(gc.updateService(ALL, "native_br", 3600, 5000).minSafePoint()).isEqualTo(4000);
     assertThat(gc.advanceTxnSafePoint(own, 6000).now()).isEqualTo(5000);

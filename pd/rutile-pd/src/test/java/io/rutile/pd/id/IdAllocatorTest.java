@@ -52,7 +52,7 @@ class IdAllocatorTest {
 
     restored.observe(Region.newBuilder().setId(1).addPeers(Peer.newBuilder().setId(first)).build());
 
-    assertThat(prefetched.getAsLong()).as("none is left, so the plan waits").isZero();
+    assertThat(prefetched.getAsLong()).as("the prefetched IDs are discarded").isZero();
     background.remove().run();
     assertThat(prefetched.getAsLong()).isGreaterThan(highest);
     assertThat(restored.allocate()).isGreaterThan(highest);

@@ -91,7 +91,9 @@ class RegionSurveyTest {
     add(region(7, "", "", 1, 1, 2, 3));
     Set<Long> region = Set.of(7L);
 
-    assertThat(survey(Set.of(), Map.of(2L, region)).findings()).as("one is cut off").isEmpty();
+    assertThat(survey(Set.of(), Map.of(2L, region)).findings())
+        .as("only one store is isolated")
+        .isEmpty();
     assertThat(survey(Set.of(), Map.of(1L, region, 2L, region, 3L, region)).findings())
         .extracting(Finding::summary)
         .containsExactly("1 region is unavailable: no leader has been elected");

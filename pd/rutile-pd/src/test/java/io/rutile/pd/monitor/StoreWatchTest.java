@@ -137,7 +137,7 @@ class StoreWatchTest {
     port = () -> vitals(ID, Disk.OK);
     run(2);
     assertThat(condition()).isEqualTo(StoreCondition.UP);
-    assertThat(watch.lacksHeartbeats()).as("it has had no time for one").isFalse();
+    assertThat(watch.lacksHeartbeats()).as("no heartbeat is due yet").isFalse();
     run(MINUTE);
     assertThat(watch.lacksHeartbeats()).isTrue();
   }

@@ -199,7 +199,7 @@ class RangeRecoveryTest {
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
 
     var checks = round().get(1L).getChecksList();
-    assertThat(checks).as("an only copy is not read").hasSize(2);
+    assertThat(checks).as("a range with a single copy is not checked").hasSize(2);
     one.getRangesBuilder().addIntact(checks.get(0)).addCorrupt(checks.get(1));
     two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
 

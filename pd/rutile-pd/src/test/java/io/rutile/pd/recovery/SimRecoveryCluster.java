@@ -208,7 +208,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
    */
   private void demote(SimPeer leader, DemoteFailedVoters demote) {
     if (!leader.forced) {
-      throw new AssertionError("region " + demote.getRegionId() + " is not led by force");
+      throw new AssertionError("region " + demote.getRegionId() + " has no force leader");
     }
     Set<Long> failed = new HashSet<>();
     demote.getFailedVotersList().forEach(peer -> failed.add(peer.getStoreId()));

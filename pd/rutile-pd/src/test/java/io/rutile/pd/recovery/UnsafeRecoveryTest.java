@@ -116,7 +116,7 @@ class UnsafeRecoveryTest {
     assertThat(cluster.stores.get(9L)).isEmpty();
     assertThat(cluster.at(1, 10).region.getPeersList())
         .filteredOn(peer -> peer.getStoreId() == 9)
-        .as("its record is demoted with the lost ones")
+        .as("the TiFlash peer stays a learner")
         .allMatch(peer -> peer.getRole() == PeerRole.Learner);
   }
 
@@ -280,11 +280,11 @@ class UnsafeRecoveryTest {
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
     RecoveryPlan first = cluster.sendHeartbeat(1);
     assertThat(first).isNotNull();
-    assertThat(cluster.sendHeartbeat(1)).as("it is busy with it").isNull();
+    assertThat(cluster.sendHeartbeat(1)).as("the store is still executing the plan").isNull();
     assertThat(cluster.report(1, 99)).as("a report of another step").isNull();
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.COLLECT_REPORT);
     cluster.clock.advanceNanos(61 * SECONDS);
-    assertThat(cluster.sendHeartbeat(1)).as("it did not answer in time").isEqualTo(first);
+    assertThat(cluster.sendHeartbeat(1)).as("the plan is resent after a timeout").isEqualTo(first);
     assertThat(cluster.report(1, 1)).isNull();
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.COLLECT_REPORT);
     assertThat(cluster.recovery.show().getLast().details())

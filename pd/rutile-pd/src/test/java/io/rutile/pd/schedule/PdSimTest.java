@@ -175,7 +175,7 @@ class PdSimTest {
     assertFullyReplicated(sim, 3);
     int before = sim.orders;
     sim.runSeconds(60);
-    assertThat(sim.orders).as("a balanced cluster rests").isEqualTo(before);
+    assertThat(sim.orders).as("a balanced cluster is idle").isEqualTo(before);
   }
 
   @Test
@@ -191,7 +191,7 @@ class PdSimTest {
     assertThat(sim.leaderSpread().width()).isLessThanOrEqualTo(10);
     int before = sim.orders;
     sim.runSeconds(60);
-    assertThat(sim.orders).as("a balanced cluster rests").isEqualTo(before);
+    assertThat(sim.orders).as("a balanced cluster is idle").isEqualTo(before);
   }
 
   @Test

@@ -26,7 +26,7 @@ class PlacementMutantTest {
     }
     System.out.printf(
         "RESULT PlacementMutants caught=%d/%d%n", faults.size() - survivors.size(), faults.size());
-    assertThat(survivors).as("planted faults that nothing noticed").isEmpty();
+    assertThat(survivors).as("surviving mutants").isEmpty();
   }
 
   private static boolean isNoticed(Planted fault) throws ReflectiveOperationException {

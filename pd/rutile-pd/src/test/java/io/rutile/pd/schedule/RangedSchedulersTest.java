@@ -174,7 +174,7 @@ class RangedSchedulersTest {
     sim.runSeconds(300);
     int settled = sim.orders;
     sim.runSeconds(120);
-    assertThat(sim.orders - settled).as("orders, seed %d", SEED).isZero();
+    assertThat(sim.orders - settled).as("commands, seed %d", SEED).isZero();
     assertThat(sim.leaders.values()).containsOnly(1L);
     assertThat(sim.store(4).regionCount).isZero();
   }

@@ -143,9 +143,9 @@ final class SchedulingGoals {
     if (steadyMinutes > STEADY_MINUTES) {
       record(Goal.UNSEEN_LOAD, sim.traffic.keySet().stream().filter(this::isUnseen).count());
     }
-    chart.add("Busiest store's leaders, of the mean", leaders());
-    chart.add("Busiest store's reads, of the mean", load(true, false));
-    chart.add("Busiest store's writes, of its zone's mean", load(false, true));
+    chart.add("Busiest store's leaders, relative to the mean", leaders());
+    chart.add("Busiest store's reads, relative to the mean", load(true, false));
+    chart.add("Busiest store's writes, relative to its zone's mean", load(false, true));
     chart.add(
         "Snapshots, GiB a minute", (double) (sim.replicas.copiedBytes - copiedBytes) / (1 << 30));
     chart.add("Regions", sim.regions.size());

@@ -74,7 +74,7 @@ class StoreConstraintsTest {
     evict(3);
     sim.runSeconds(30);
     assertThat(leaders(2)).isEqualTo(15);
-    assertThat(sim.orders == 15).as("no order was refused").isEqualTo(reportsIt);
+    assertThat(sim.orders == 15).as("no command was rejected").isEqualTo(reportsIt);
   }
 
   @Test

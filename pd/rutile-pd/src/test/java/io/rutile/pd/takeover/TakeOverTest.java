@@ -349,7 +349,7 @@ class TakeOverTest {
   void aDeposedPdCanBeReinstated() throws Exception {
     lead();
     try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(old.pd().clientUrl()))) {
-      assertThat(pd.reinstate()).as("a leader of its own").isFalse();
+      assertThat(pd.reinstate()).as("the old PD still has its own leader").isFalse();
       assertThat(pd.depose("http://127.0.0.1:1")).isBetween(1L, 10L);
       assertThat(leader()).isEqualTo("rutile");
       assertThat(pd.reinstate()).isTrue();

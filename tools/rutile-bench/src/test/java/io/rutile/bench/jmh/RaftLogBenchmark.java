@@ -68,7 +68,7 @@ public class RaftLogBenchmark {
     bytes = ByteBuffer.allocateDirect(groups * (ENTRY_BYTES + 40) + 32);
     FileChannel file =
         FileChannel.open(
-            directory.resolve("yardstick"),
+            directory.resolve("baseline"),
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);

@@ -235,7 +235,7 @@ class TikvCtlTest {
   @Test
   void unsafeRecoverRemovesFailedStoresAndUnappliedEntries() {
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "5,7").exitCode())
-        .as("which regions has to be said")
+        .as("the regions must be specified")
         .isEqualTo(2);
     assertThat(succeeds("unsafe-recover", "remove-fail-stores", "-s", "5,7", "--all-regions"))
         .isEqualTo(

@@ -65,6 +65,8 @@ class StoreLimitsTest {
     ClusterImage later = at(10 * MINUTE_NANOS);
     limits.take(store, true, 96, later);
     assertThat(limits.isAvailable(store, true, later)).isFalse();
-    assertThat(limits.isAvailable(store, false, later)).as("of losing peers").isTrue();
+    assertThat(limits.isAvailable(store, false, later))
+        .as("the remove-peer limit is separate")
+        .isTrue();
   }
 }
