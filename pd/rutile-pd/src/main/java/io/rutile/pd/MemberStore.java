@@ -23,12 +23,12 @@ import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.member.EtcdLayout;
 import io.rutile.pd.member.ForcedStart;
 import io.rutile.pd.member.KnownMembers;
-import io.rutile.pd.member.LoneFounder;
+import io.rutile.pd.member.DuplicateClusterGuard;
 import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberRebuild;
 import io.rutile.pd.member.MemberSetup;
 import io.rutile.pd.meta.MetaPaths;
-import io.rutile.pd.takeover.Inheritance;
+import io.rutile.pd.takeover.ImportedData;
 import io.rutile.rpc.channel.ChannelOptions;
 import java.net.URI;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ record MemberStore(
     MemberIdentity identity,
     GrpcPeerTransport transport,
     RaftMetaStore store,
-    LoneFounder founder) {
+    DuplicateClusterGuard clusterGuard) {
   private static final long TICK_MILLIS = 100;
   private static final int ELECTION_TICKS = 20;
   private static final long SNAPSHOT_ENTRIES = 10_000;
@@ -56,7 +56,7 @@ record MemberStore(
         store,
         identity,
         transport,
-        sender -> founder.onListedElsewhere(store, identity.clusterId(), sender));
+        sender -> clusterGuard.onListedByOtherCluster(store, identity.clusterId(), sender));
   }
 
   /**
@@ -80,8 +80,8 @@ record MemberStore(
         if (config.forceNewCluster() || !MemberFiles.areCorrupt(directory(), e)) {
           throw e;
         }
-        List<String> seeds = Stream.concat(config.join().stream(), otherFounders()).toList();
-        var self = new MemberRebuild.Self(directory(), config.name(), peerUrl, seeds);
+        List<String> seeds = Stream.concat(config.join().stream(), otherInitialPeerUrls()).toList();
+        var self = new MemberRebuild.MemberConfig(directory(), config.name(), peerUrl, seeds);
         try (ProbePort _ = new ProbePort(URI.create(config.clientUrl()))) {
           new MemberRebuild(self, e, channels, clock).run();
         }
@@ -90,53 +90,53 @@ record MemberStore(
     }
 
     private Path directory() {
-      return MemberFiles.in(config.dataDir());
+      return MemberFiles.memberDirectory(config.dataDir());
     }
 
-    private Stream<String> otherFounders() {
+    private Stream<String> otherInitialPeerUrls() {
       return config.initialCluster().size() < 2
           ? Stream.empty()
           : MemberIds.parse(config.initialCluster()).stream()
-              .filter(founder -> !founder.getName().equals(config.name()))
-              .flatMap(founder -> founder.getPeerUrlsList().stream());
+              .filter(initialMember -> !initialMember.getName().equals(config.name()))
+              .flatMap(initialMember -> initialMember.getPeerUrlsList().stream());
     }
 
     private MemberStore openFiles() {
       MemberFiles.requireComplete(directory());
-      boolean founds = config.join().isEmpty() && MemberFiles.isNew(directory());
-      boolean brandNew = founds && !new Inheritance(directory()).exists();
+      boolean createsCluster = config.join().isEmpty() && MemberFiles.isNew(directory());
+      boolean brandNew = createsCluster && !new ImportedData(directory()).exists();
       if (brandNew) {
         EtcdLayout.requireNoLog(config.dataDir());
       }
-      if (founds) {
+      if (createsCluster) {
         requireFirstStart();
       }
       ForcedStart forced = new ForcedStart(directory(), config.forceNewCluster());
       forced.check();
       MemberSetup setup =
-          MemberSetup.establish(
+          MemberSetup.loadOrCreate(
               directory(),
               new MemberSetup.Flags(
                   config.name(), peerUrl, config.initialCluster(), config.clusterToken()),
               !config.join().isEmpty(),
-              config.founds(),
+              config.mayCreateCluster(),
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
-      LoneFounder founder = new LoneFounder(directory(), setup.memberId(), brandNew, clock);
-      founder.requireUnmarked();
+      DuplicateClusterGuard clusterGuard = new DuplicateClusterGuard(directory(), setup.memberId(), brandNew, clock);
+      clusterGuard.requireNoMarker();
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
       MemberIdentity identity = new MemberIdentity(setup.groupId(), setup.memberId());
       GrpcPeerTransport transport = new GrpcPeerTransport(identity, channels, probes());
       try {
-        forced.run(options(setup, log, transport, founder));
+        forced.run(options(setup, log, transport, clusterGuard));
         RaftMetaStore store =
             new RaftMetaStore(
-                options(setup, log, new KnownMembers(directory(), transport), founder),
-                setup.founding());
+                options(setup, log, new KnownMembers(directory(), transport), clusterGuard),
+                setup.bootstrap());
         identity.attach(() -> clusterId(store));
         transport.attach(store);
         MemberRebuild.onStarted(directory());
-        return new MemberStore(setup, identity, transport, store, founder);
+        return new MemberStore(setup, identity, transport, store, clusterGuard);
       } catch (RuntimeException e) {
         transport.close();
         log.close();
@@ -153,7 +153,7 @@ record MemberStore(
         return;
       }
       try (MemberCalls calls = new MemberCalls(channels)) {
-        if (otherFounders()
+        if (otherInitialPeerUrls()
             .flatMap(url -> calls.probe(url).stream())
             .flatMap(list -> list.getMembersList().stream())
             .anyMatch(member ->
@@ -169,8 +169,8 @@ record MemberStore(
     }
 
     private MetaStoreOptions options(
-        MemberSetup setup, SegmentRaftLog log, PeerTransport transport, LoneFounder founder) {
-      Histogram syncs =
+        MemberSetup setup, SegmentRaftLog log, PeerTransport transport, DuplicateClusterGuard clusterGuard) {
+      Histogram fsyncDurations =
           metrics.histogram(
               "etcd_disk_wal_fsync_duration_seconds",
               "The latency distributions of fsync called by WAL.",
@@ -185,23 +185,23 @@ record MemberStore(
           ELECTION_TICKS,
           SNAPSHOT_ENTRIES,
           Randoms.system().create("pd-election"),
-          syncs.labels()::observeNanos,
+          fsyncDurations.labels()::observeNanos,
           failure -> {
-            founder.onStopped();
+            clusterGuard.onStopped();
             fatal.stop("PD member " + config.name() + " has stopped serving", failure);
           });
     }
 
     /** Measures the round-trip time to the other members, under etcd's metric name. */
     private PeerProbes probes() {
-      Histogram times =
+      Histogram roundTripTimes =
           metrics.histogram(
               "etcd_network_peer_round_trip_time_seconds",
               "Round-Trip-Time histogram between peers",
               Histogram.exponentialBuckets(0.0001, 2, 16),
               "To");
       return new PeerProbes(
-          clock, (member, nanos) -> times.labels(Long.toHexString(member)).observeNanos(nanos));
+          clock, (member, nanos) -> roundTripTimes.labels(Long.toHexString(member)).observeNanos(nanos));
     }
   }
 }

@@ -51,7 +51,7 @@ public final class PdImport {
   }
 
   private static Path prepare(PdServerConfig config) {
-    Path directory = MemberFiles.in(config.dataDir());
+    Path directory = MemberFiles.memberDirectory(config.dataDir());
     MemberFiles.create(directory);
     MemberFiles.requireComplete(directory);
     return directory;

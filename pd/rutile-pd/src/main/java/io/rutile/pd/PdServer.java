@@ -42,7 +42,7 @@ import io.rutile.pd.http.HotRoutes;
 import io.rutile.pd.http.KeyspaceIdRoutes;
 import io.rutile.pd.http.LeaderRedirect;
 import io.rutile.pd.http.LeadershipRoutes;
-import io.rutile.pd.http.Leading;
+import io.rutile.pd.http.LeaderOnlyHandlers;
 import io.rutile.pd.http.MemberMetrics;
 import io.rutile.pd.http.MemberRoutes;
 import io.rutile.pd.http.MonitorRoutes;
@@ -85,7 +85,7 @@ import io.rutile.pd.service.RequestLimits;
 import io.rutile.pd.service.ResourceManagerService;
 import io.rutile.pd.service.ServerSurvey;
 import io.rutile.pd.sync.RegionReplica;
-import io.rutile.pd.takeover.Inheritance;
+import io.rutile.pd.takeover.ImportedData;
 import io.rutile.pd.tso.TsoMetrics;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.PdPeerGrpc;
@@ -127,7 +127,7 @@ import org.slf4j.LoggerFactory;
 public final class PdServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdServer.class);
 
-  private static final long START_MILLIS = 30_000;
+  private static final long START_TIMEOUT_MILLIS = 30_000;
   private static final long POLL_MILLIS = 10;
   private static final long LINGER_MILLIS = 5_000;
   private static final long RESIGN_MILLIS = 1_000;
@@ -146,7 +146,7 @@ public final class PdServer implements AutoCloseable {
   private final MemberAccess access;
   private final String peerUrl;
   private final long memberId;
-  private final IdentityCheck check;
+  private final IdentityCheck identityCheck;
   private final RaftMetaStore store;
   private final MetaKv meta;
   private final HotHistory hotHistory;
@@ -164,35 +164,35 @@ public final class PdServer implements AutoCloseable {
     this.clock = clock;
     this.metrics = metrics;
     try {
-      Path directory = MemberFiles.in(config.dataDir());
+      Path directory = MemberFiles.memberDirectory(config.dataDir());
       MemberFiles.create(directory);
       TempDirectory.configureLibraries(directory);
       this.tls = config.tls().map(TlsIdentity::load).orElse(null);
       if (tls != null) {
-        opened(tls);
+        register(tls);
       }
       this.channelOptions = ChannelOptions.of(tls);
-      this.access = opened(new MemberAccess(clock, new PdRequestFilter(this::session)));
+      this.access = register(new MemberAccess(clock, new PdRequestFilter(this::session)));
       HostPort peerListen = HostPort.parse(config.peerUrl());
       OnePortServer peerServer =
-          opened(
+          register(
               OnePortServer.builder()
                   .address(peerListen.host(), Math.max(0, peerListen.port()))
                   .tls(tls)
                   .access(access.peerPort())
                   .maxConnections(
-                      Math.min(ConnectionLimit.shareOfOpenFiles(8), RequestLimits.PEER_CONNECTIONS))
+                      Math.min(ConnectionLimit.shareOfOpenFiles(8), RequestLimits.MAX_PEER_CONNECTIONS))
                   .peerStream(PdPeerGrpc.getSendMethod())
                   .peerStream(PdPeerGrpc.getInstallFileMethod())
                   .onEventLoop(PdPeerGrpc.getSendMethod())
                   .start());
-      this.peerUrl = advertised(config.advertisePeerUrl(), peerListen, peerServer.port());
+      this.peerUrl = advertisedUrl(config.advertisePeerUrl(), peerListen, peerServer.port());
       MemberStore member =
           new MemberStore.Opener(config, peerUrl, channelOptions, clock, metrics, fatal).open();
       MemberSetup setup = member.setup();
       this.memberId = setup.memberId();
-      this.check = IdentityCheck.ofMember(member.identity()::clusterId, memberId);
-      this.store = opened(member.store());
+      this.identityCheck = IdentityCheck.ofMember(member.identity()::clusterId, memberId);
+      this.store = register(member.store());
       EtcdLayout.markAsMember(config.dataDir());
       SpaceQuota quota = new SpaceQuota(store, config.quotaBytes(), Share.PD_METADATA.bytes());
       this.meta = new MetaKv(store, quota);
@@ -201,31 +201,31 @@ public final class PdServer implements AutoCloseable {
       peerServer.addService(member.peerService());
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
-      this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
-      this.cycle = opened(leaderCycle(directory));
-      this.drState = opened(new DrStateFile(meta, cycle::clusterId, config.dataDir()));
-      ChannelPool channels = opened(new ChannelPool(channelOptions));
+      this.regions = register(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
+      this.cycle = register(leaderCycle(directory));
+      this.drState = register(new DrStateFile(meta, cycle::clusterId, config.dataDir()));
+      ChannelPool channels = register(new ChannelPool(channelOptions));
       MemberDirectory members =
           new MemberDirectory(meta, config.name(), memberId, cycle::clusterId);
-      MemberChannels toMembers = new MemberChannels(channels, member.identity());
-      this.regionSync = opened(new RegionSyncClient(store, members, toMembers, regions));
+      MemberChannels memberChannels = new MemberChannels(channels, member.identity());
+      this.regionSync = register(new RegionSyncClient(store, members, memberChannels, regions));
       HostPort clientListen = HostPort.parse(config.clientUrl());
-      OnePortServer server = opened(listen(clientListen, etcd, members, forwarding(member)));
+      OnePortServer server = register(listen(clientListen, etcd, members, createForwardingChannels(member)));
       this.clientPort = server.port();
-      String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
+      String urls = advertisedUrl(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
-      this.publisher = opened(new MemberPublisher(store, member.transport(), self(urls)));
-      opened(new ReadinessWatch(store, memberId)).start();
-      opened(new RetentionWorker(cycle::session, channels, clientUrl, clock)).start();
+      this.publisher = register(new MemberPublisher(store, member.transport(), selfRecord(urls)));
+      register(new ReadinessWatch(store, memberId)).start();
+      register(new RetentionWorker(cycle::session, channels, clientUrl, clock)).start();
     } catch (RuntimeException e) {
-      closeParts();
+      closeComponents();
       throw e;
     }
   }
 
   /** Runs before any port serves, so that a restart never leaves the member unprotected. */
   private void loadAccessPolicy() {
-    await(() -> MemberAccess.hasReplayed(store), START_MILLIS);
+    await(() -> MemberAccess.hasReplayed(store), START_TIMEOUT_MILLIS);
     if (tls != null) {
       access.follow(store, memberId);
     } else if (MemberAccess.stored(meta).getEnabled()) {
@@ -250,14 +250,14 @@ public final class PdServer implements AutoCloseable {
             hotHistory,
             new OperatorJournal(metrics),
             new TsoMetrics(metrics, clock)),
-        new LeaderCycle.Origins(
-            memberId, new Inheritance(directory)::fill, new StoreCopies(tls, CONNECT_TIMEOUT)),
+        new LeaderCycle.DataSources(
+            memberId, new ImportedData(directory)::importInto, new StoreCopies(tls, CONNECT_TIMEOUT)),
         Randoms.system().create("pd-cluster-id"));
   }
 
-  private <T extends AutoCloseable> T opened(T part) {
-    components.push(part);
-    return part;
+  private <T extends AutoCloseable> T register(T component) {
+    components.push(component);
+    return component;
   }
 
   /** Starts a member with the system clock and its own metric registry. Fatal errors are logged. */
@@ -316,13 +316,13 @@ public final class PdServer implements AutoCloseable {
     };
   }
 
-  private String advertised(String given, HostPort listen, int port) {
-    return given.isEmpty()
+  private String advertisedUrl(String configured, HostPort listen, int port) {
+    return configured.isEmpty()
         ? (tls == null ? "http://" : "https://") + listen.host() + ":" + port
-        : given.replaceFirst(":0$", ":" + port);
+        : configured.replaceFirst(":0$", ":" + port);
   }
 
-  private MemberRecord self(String clientUrls) {
+  private MemberRecord selfRecord(String clientUrls) {
     return MemberRecord.newBuilder()
         .setId(memberId)
         .setName(config.name())
@@ -333,34 +333,34 @@ public final class PdServer implements AutoCloseable {
         .build();
   }
 
-  private MemberChannels forwarding(MemberStore member) {
+  private MemberChannels createForwardingChannels(MemberStore member) {
     ChannelOptions options = channelOptions.withWindow(MemberChannels.FORWARDING_WINDOW_BYTES);
-    EventLoops loops = opened(EventLoops.create("pd-forward", 1));
-    return new MemberChannels(opened(ChannelPool.forForwarding(options, loops)), member.identity());
+    EventLoops loops = register(EventLoops.create("pd-forward", 1));
+    return new MemberChannels(register(ChannelPool.forForwarding(options, loops)), member.identity());
   }
 
   private OnePortServer listen(
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle);
-    ThreadTimers timers = opened(new ThreadTimers("pd-streams"));
+    ThreadTimers timers = register(new ThreadTimers("pd-streams"));
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
     WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
         .access(access.clientPort())
-        .maxConnections(Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.CONNECTIONS))
+        .maxConnections(Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.MAX_CONNECTIONS))
         .config(RequestLimits.grpc())
         .memoryQuota(inFlight)
-        .maxReadBytes(RequestLimits.READ_BYTES)
-        .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
+        .maxReadBytes(RequestLimits.MAX_READ_BYTES)
+        .maxRequestBytes(RequestLimits.MAX_MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
-        .interceptor(check)
+        .interceptor(identityCheck)
         .interceptor(new HandlerQuota(inFlight))
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(watches)
         .interceptor(new MemberForwarding(store, memberId, channels))
-        .service(HandlerQuota.measuringUploads(new PdService(gate, members).bindService()))
+        .service(HandlerQuota.withUploadAccounting(new PdService(gate, members).bindService()))
         .onEventLoop(PDGrpc.getTsoMethod())
         .service(new KeyspaceService(gate))
         .interceptor(new LeaderForwarder(etcd, channels))
@@ -386,67 +386,67 @@ public final class PdServer implements AutoCloseable {
     }
     metrics.readings(new MemberMetrics(cycle, store, memberId, quota, clock));
     metrics.readings(new ClusterMetrics(cycle));
-    LeaderRedirect redirect = opened(new LeaderRedirect(members, check, client::build));
-    Leading leading = new Leading(cycle, redirect, clock);
+    LeaderRedirect redirect = register(new LeaderRedirect(members, identityCheck, client::build));
+    LeaderOnlyHandlers leaderOnly = new LeaderOnlyHandlers(cycle, redirect, clock);
     Router router = new Router(new BodyQuota(Share.PD_METADATA.bytes()));
     Future<Void> barrier = store.readBarrier().toCompletableFuture();
     BooleanSupplier caughtUp =
         () -> barrier.state() == Future.State.SUCCESS && store.isVoter(memberId);
     new MemberRoutes(
-            cycle, members, redirect::answers, caughtUp, metrics, clock.wallMillis() / 1000)
-        .addTo(router, leading);
-    new LeadershipRoutes(leading).addTo(router);
-    new StoreRoutes(leading).addTo(router);
-    new RegionRoutes(leading).addTo(router);
-    new ClusterRoutes(leading).addTo(router);
-    new KeyspaceIdRoutes(leading).addTo(router);
-    new ConfigRoutes(leading).addTo(router);
-    new RuleRoutes(leading).addTo(router);
-    new RegionLabelRoutes(leading).addTo(router);
-    new SchedulerRoutes(leading).addTo(router);
-    new OperatorRoutes(leading, clock).addTo(router);
-    new HotRoutes(leading).addTo(router);
-    new ResourceRoutes(leading).addTo(router);
-    new AdminRoutes(leading).addTo(router);
-    new UnsafeRoutes(leading).addTo(router);
+            cycle, members, redirect::isReachable, caughtUp, metrics, clock.wallMillis() / 1000)
+        .addTo(router, leaderOnly);
+    new LeadershipRoutes(leaderOnly).addTo(router);
+    new StoreRoutes(leaderOnly).addTo(router);
+    new RegionRoutes(leaderOnly).addTo(router);
+    new ClusterRoutes(leaderOnly).addTo(router);
+    new KeyspaceIdRoutes(leaderOnly).addTo(router);
+    new ConfigRoutes(leaderOnly).addTo(router);
+    new RuleRoutes(leaderOnly).addTo(router);
+    new RegionLabelRoutes(leaderOnly).addTo(router);
+    new SchedulerRoutes(leaderOnly).addTo(router);
+    new OperatorRoutes(leaderOnly, clock).addTo(router);
+    new HotRoutes(leaderOnly).addTo(router);
+    new ResourceRoutes(leaderOnly).addTo(router);
+    new AdminRoutes(leaderOnly).addTo(router);
+    new UnsafeRoutes(leaderOnly).addTo(router);
     ServerSurvey servers = new ServerSurvey(cycle, members, channelOptions);
-    new AccessRoutes(leading, new PolicyChanges(servers, access::refresh)).addTo(router);
-    new RegionScheduleRoutes(leading).addTo(router);
-    new TrendRoutes(leading, clock).addTo(router);
+    new AccessRoutes(leaderOnly, new PolicyChanges(servers, access::refresh)).addTo(router);
+    new RegionScheduleRoutes(leaderOnly).addTo(router);
+    new TrendRoutes(leaderOnly, clock).addTo(router);
     new HotHistoryRoutes(hotHistory, clock).addTo(router);
     new PersistFileRoutes(drState).addTo(router);
-    addDashboard(router, leading, redirect, members);
-    opened(new ProfileRoutes(cycle, config.config(), config.name())).addTo(router);
+    addDashboard(router, leaderOnly, redirect, members);
+    register(new ProfileRoutes(cycle, config.config(), config.name())).addTo(router);
     httpRoutes = router.describe();
     return router;
   }
 
   private void addDashboard(
-      Router router, Leading leading, LeaderRedirect redirect, MemberDirectory members) {
+      Router router, LeaderOnlyHandlers leaderOnly, LeaderRedirect redirect, MemberDirectory members) {
     String scheme = tls == null ? "http" : "https";
     ServerPages pages = new ServerPages(redirect, members, scheme);
-    new DashboardRoutes(cycle, leading, clock, pages, config.name()).addTo(router);
+    new DashboardRoutes(cycle, leaderOnly, clock, pages, config.name()).addTo(router);
     Servers servers = new Servers(redirect::fetch, scheme, config.name(), members::members);
-    Monitor monitor = opened(new Monitor(cycle::session, servers, clock));
+    Monitor monitor = register(new Monitor(cycle::session, servers, clock));
     monitor.start();
-    new MonitorRoutes(leading, monitor, meta, clock).addTo(router);
+    new MonitorRoutes(leaderOnly, monitor, meta, clock).addTo(router);
   }
 
   /** Waits until this member is the leader and has published its client URLs. */
   private void awaitServing(CompletableFuture<Throwable> failure) {
     BooleanSupplier done = () -> failure.isDone() || (isLeader() && isPublished());
     long sinceNanos = clock.monotonicNanos();
-    boolean settled;
-    while (!(settled = await(done, POLL_MILLIS)) && !Thread.currentThread().isInterrupted()) {
+    boolean finished;
+    while (!(finished = await(done, POLL_MILLIS)) && !Thread.currentThread().isInterrupted()) {
       // Loading has no time limit, because it grows with the number of regions.
       if (cycle.isLoading()) {
         sinceNanos = clock.monotonicNanos();
       } else if (clock.monotonicNanos() - sinceNanos
-          > TimeUnit.MILLISECONDS.toNanos(START_MILLIS)) {
+          > TimeUnit.MILLISECONDS.toNanos(START_TIMEOUT_MILLIS)) {
         break;
       }
     }
-    if (!settled || failure.isDone()) {
+    if (!finished || failure.isDone()) {
       close();
       throw new IllegalStateException(
           "PD member " + config.name() + " did not become leader", failure.getNow(null));
@@ -464,20 +464,20 @@ public final class PdServer implements AutoCloseable {
             () ->
                 members.stream().allMatch(PdServer::isPublished)
                     && members.stream().anyMatch(PdServer::isLeader),
-            START_MILLIS);
+            START_TIMEOUT_MILLIS);
     if (!ready) {
       throw new IllegalStateException("timed out waiting for the PD members to elect a leader");
     }
   }
 
   private static boolean await(BooleanSupplier condition, long millis) {
-    CountDownLatch never = new CountDownLatch(1);
+    CountDownLatch sleepLatch = new CountDownLatch(1);
     try {
       for (long waited = 0; waited < millis; waited += POLL_MILLIS) {
         if (condition.getAsBoolean()) {
           return true;
         }
-        never.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
+        sleepLatch.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -544,17 +544,17 @@ public final class PdServer implements AutoCloseable {
       store.transferLeadership(0);
       await(() -> store.leadership().leaderId() != memberId, RESIGN_MILLIS);
     }
-    closeParts();
+    closeComponents();
   }
 
-  private void closeParts() {
+  private void closeComponents() {
     while (!components.isEmpty()) {
       try {
-        AutoCloseable part = components.pop();
-        if (part instanceof OnePortServer server) {
+        AutoCloseable component = components.pop();
+        if (component instanceof OnePortServer server) {
           server.shutdown(SHUTDOWN_GRACE_MILLIS);
         } else {
-          part.close();
+          component.close();
         }
       } catch (Exception e) {
         LOG.atWarn()

@@ -22,7 +22,7 @@ import java.util.Optional;
  * @param initialCluster the initial members as {@code name=peerUrl}, or empty for this member alone
  * @param clusterToken a token that distinguishes clusters with the same initial members
  * @param join client URLs of an existing cluster to join; empty to create one or to restart
- * @param founds whether a member with no data and no cluster to join may create one
+ * @param mayCreateCluster whether a member with no data and no cluster to join may create one
  * @param forceNewCluster whether to continue alone, because all other members are permanently lost
  * @param tls certificates for clients and members; empty for plaintext
  * @param quotaBytes the quota for the live keys and values that clients write, or 0 to limit them
@@ -39,7 +39,7 @@ public record PdServerConfig(
     List<String> initialCluster,
     String clusterToken,
     List<String> join,
-    boolean founds,
+    boolean mayCreateCluster,
     boolean forceNewCluster,
     Optional<TlsFiles> tls,
     long quotaBytes,
@@ -70,7 +70,7 @@ public record PdServerConfig(
   }
 
   /** Returns the configuration for one of a cluster's initial members. */
-  public static PdServerConfig founder(
+  public static PdServerConfig initialMember(
       String name, Path dataDir, String clientUrl, String peerUrl, List<String> initialCluster) {
     return new PdServerConfig(
         name,
@@ -123,7 +123,7 @@ public record PdServerConfig(
         initialCluster,
         clusterToken,
         join,
-        founds,
+        mayCreateCluster,
         forceNewCluster,
         tls,
         quotaBytes,
@@ -141,7 +141,7 @@ public record PdServerConfig(
         initialCluster,
         clusterToken,
         join,
-        founds,
+        mayCreateCluster,
         force,
         tls,
         quotaBytes,

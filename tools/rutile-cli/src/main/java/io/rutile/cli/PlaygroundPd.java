@@ -34,7 +34,7 @@ final class PlaygroundPd {
       started.add(
           process.register(
               PdServer.start(
-                  PdServerConfig.founder(
+                  PdServerConfig.initialMember(
                           name(i),
                           directory.resolveSibling(name(i)),
                           url(host, firstPort + 2 * i),

@@ -47,7 +47,7 @@ public final class PolicyChanges {
     Policy before = MemberAccess.stored(meta);
     Policy after = edit.apply(before).toBuilder().setVersion(before.getVersion() + 1).build();
     String operator = new AccessPolicy(before).principal(caller);
-    List<String> problems = problems(before, after, operator, force);
+    List<String> problems = validate(before, after, operator, force);
     if (!problems.isEmpty()) {
       throw new AccessException("access policy not changed: " + String.join("; ", problems));
     }
@@ -59,7 +59,7 @@ public final class PolicyChanges {
         .log("changed access policy");
   }
 
-  List<String> problems(Policy before, Policy after, String operator, boolean force) {
+  List<String> validate(Policy before, Policy after, String operator, boolean force) {
     List<String> problems = new ArrayList<>();
     if (!after.getEnabled()) {
       return problems;

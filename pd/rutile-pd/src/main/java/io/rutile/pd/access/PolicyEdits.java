@@ -15,13 +15,13 @@ import java.util.Optional;
  */
 public final class PolicyEdits {
   /** Kept small because every store reads the whole policy once a second. */
-  private static final int POLICY_BYTES_MAX = 128 << 10;
+  private static final int MAX_POLICY_BYTES = 128 << 10;
 
   private PolicyEdits() {}
 
   /** Sets a name's role, replacing its existing rule. */
   public static Policy setRole(Policy policy, String name, Role role) {
-    return with(policy, Rule.newBuilder().setName(name).setRole(role).build());
+    return withRule(policy, Rule.newBuilder().setName(name).setRole(role).build());
   }
 
   /** Adds a grant, or replaces the one for the same keys. */
@@ -32,17 +32,17 @@ public final class PolicyEdits {
       throw new AccessException(
           '"' + name + "\" has the " + role + " role, which covers all keys; revoke it first");
     }
-    return with(policy, without(rule, grant).toBuilder().addGrants(grant).build());
+    return withRule(policy, withoutGrant(rule, grant).toBuilder().addGrants(grant).build());
   }
 
   /** Removes the grant for the same keys. Removing a rule's last grant also removes the rule. */
   public static Policy revoke(Policy policy, String name, Grant grant) {
     Rule rule = require(policy, name);
-    Rule rest = without(rule, grant);
-    if (rest.equals(rule)) {
+    Rule remaining = withoutGrant(rule, grant);
+    if (remaining.equals(rule)) {
       throw new AccessException('"' + name + "\" has no grant for exactly these keys");
     }
-    return rest.getGrantsCount() == 0 ? revoke(policy, name) : with(policy, rest);
+    return remaining.getGrantsCount() == 0 ? revoke(policy, name) : withRule(policy, remaining);
   }
 
   /** Removes a name's rule. */
@@ -64,7 +64,7 @@ public final class PolicyEdits {
     return policy.getRulesList().stream().filter(rule -> !rule.getName().equals(name)).toList();
   }
 
-  private static Rule without(Rule rule, Grant grant) {
+  private static Rule withoutGrant(Rule rule, Grant grant) {
     List<Grant> others =
         rule.getGrantsList().stream()
             .filter(other ->
@@ -74,7 +74,7 @@ public final class PolicyEdits {
     return rule.toBuilder().clearGrants().addAllGrants(others).build();
   }
 
-  private static Policy with(Policy policy, Rule rule) {
+  private static Policy withRule(Policy policy, Rule rule) {
     if (rule.getName().isBlank()) {
       throw new AccessException("the certificate name is empty");
     }
@@ -82,9 +82,9 @@ public final class PolicyEdits {
     rules.add(rule);
     rules.sort(Comparator.comparing(Rule::getName));
     Policy changed = policy.toBuilder().clearRules().addAllRules(rules).build();
-    if (changed.getSerializedSize() > POLICY_BYTES_MAX) {
+    if (changed.getSerializedSize() > MAX_POLICY_BYTES) {
       throw new AccessException(
-          "the access rules would exceed " + (POLICY_BYTES_MAX >> 10) + " KiB; revoke some first");
+          "the access rules would exceed " + (MAX_POLICY_BYTES >> 10) + " KiB; revoke some first");
     }
     return changed;
   }

@@ -13,7 +13,7 @@ final class Attempts {
   private Attempts() {}
 
   /** The total number of attempts for the requested number of retries. */
-  static int of(long retries) {
+  static int forRetries(long retries) {
     return 1 + Math.clamp(retries, 0, MAX_RETRIES);
   }
 

@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Cluster implements AutoCloseable {
   /** How often a store's last heartbeat time is persisted. */
-  private static final long PERSIST_NANOS = 300_000_000_000L;
+  private static final long PERSIST_INTERVAL_NANOS = 300_000_000_000L;
 
   /**
    * Store records up to this size are exempt from the space quota. Only a record with very large
@@ -81,7 +81,7 @@ public final class Cluster implements AutoCloseable {
   private final RegionCapacity regionCapacity;
   private final ReplicationMode replicationMode;
   private final StoreProgress storeProgress = new StoreProgress();
-  private final RepairCopies repairCopies = new RepairCopies();
+  private final RepairDetector repairCopies = new RepairDetector();
 
   private Cluster(
       Clock clock,
@@ -105,7 +105,7 @@ public final class Cluster implements AutoCloseable {
     this.scheduling = scheduling;
     this.placement = placement;
     this.labeler = labeler;
-    this.schedulers = new SchedulerTable(meta, paths, this::onLoop);
+    this.schedulers = new SchedulerTable(meta, paths, this::runOnLoop);
     this.schedulers.initial().forEach(scheduling::install);
     this.stores = new StoreRegistry(clock, meta.limitedAbove(STORE_RECORD_BYTES), paths, loop);
     this.seeds = new SeedRegions(meta, paths);
@@ -119,13 +119,13 @@ public final class Cluster implements AutoCloseable {
     this.replicationMode =
         new ReplicationMode(
             clock,
-            new StoredMode(),
+            new ReplicationModeStorage(),
             () -> ids.allocate(1),
             loop.image().config().replicationMode());
   }
 
   /** Persists the DR auto-sync state. */
-  private final class StoredMode implements ReplicationMode.Storage {
+  private final class ReplicationModeStorage implements ReplicationMode.Storage {
     @Override
     public byte @Nullable [] load() {
       return meta.get(paths.replicationMode());
@@ -159,7 +159,7 @@ public final class Cluster implements AutoCloseable {
 
     @Override
     public void removePeer(long regionId, Peer peer) {
-      onLoop(coordinator -> {
+      runOnLoop(coordinator -> {
         RegionInfo region = image().regions().region(regionId);
         if (region != null && region.peer(peer.getId()) != null && !region.inJointState()) {
           AdminOperators.start(
@@ -175,12 +175,12 @@ public final class Cluster implements AutoCloseable {
 
     @Override
     public void haltScheduling(boolean halted) {
-      onLoop(coordinator -> coordinator.haltForRecovery(halted));
+      runOnLoop(coordinator -> coordinator.haltForRecovery(halted));
     }
 
     @Override
-    public void forgetRegions() {
-      Cluster.this.forgetRegions();
+    public void dropRegions() {
+      Cluster.this.dropRegions();
     }
 
     @Override
@@ -209,17 +209,17 @@ public final class Cluster implements AutoCloseable {
     ClusterLoop loop = new ClusterLoop(clock, config, streams, records.regions().get());
     OperatorController operators =
         new OperatorController(
-            (region, order) -> {
+            (region, command) -> {
               Peer leader = region.leader();
               if (leader != null) {
-                streams.send(region.meta(), leader, order);
+                streams.send(region.meta(), leader, command);
               }
             },
             records.operators());
     PlacementRules placement = new PlacementRules(meta, paths, config.replication(), loop::image);
     RegionLabeler labeler = new RegionLabeler(clock, meta, paths);
     PeerIds peerIds =
-        new PeerIds(ids, work -> environment.threads().background("pd-peer-ids", work));
+        new PeerIds(ids, work -> environment.threads().runInBackground("pd-peer-ids", work));
     SchedulingCoordinator scheduling =
         new SchedulingCoordinator(
             operators,
@@ -228,7 +228,7 @@ public final class Cluster implements AutoCloseable {
             placement::current,
             labeler::current,
             clock.monotonicNanos());
-    loop.coordinator(scheduling);
+    loop.setCoordinator(scheduling);
     Cluster cluster =
         new Cluster(
             clock,
@@ -266,7 +266,7 @@ public final class Cluster implements AutoCloseable {
       PdConfig config,
       Store store,
       Region region) {
-    checkFirst(store, region);
+    checkBootstrapRequest(store, region);
     long nowNanos = clock.wallMillis() * 1_000_000L;
     io.rutile.proto.metapb.Cluster record =
         io.rutile.proto.metapb.Cluster.newBuilder()
@@ -279,7 +279,7 @@ public final class Cluster implements AutoCloseable {
             .setNodeState(NodeState.Serving)
             .setLastHeartbeat(nowNanos)
             .build();
-    boolean done =
+    boolean committed =
         meta.commit(
             TxnRequest.newBuilder()
                 .addCompare(MetaKv.absent(paths.cluster()))
@@ -288,7 +288,7 @@ public final class Cluster implements AutoCloseable {
                 .addSuccess(MetaKv.putOp(paths.store(first.getId()), first.toByteArray()))
                 .addSuccess(MetaKv.putOp(paths.region(region.getId()), region.toByteArray()))
                 .build());
-    if (!done) {
+    if (!committed) {
       throw alreadyBootstrapped();
     }
   }
@@ -297,7 +297,7 @@ public final class Cluster implements AutoCloseable {
     return new ClusterException(ErrorType.ALREADY_BOOTSTRAPPED, "cluster is already bootstrapped");
   }
 
-  private static void checkFirst(Store store, Region region) {
+  private static void checkBootstrapRequest(Store store, Region region) {
     require(store.getId() != 0, "invalid zero store id");
     require(region.getId() != 0, "invalid zero region id");
     require(
@@ -336,7 +336,7 @@ public final class Cluster implements AutoCloseable {
     return streams;
   }
 
-  private void onLoop(Consumer<SchedulingCoordinator> work) {
+  private void runOnLoop(Consumer<SchedulingCoordinator> work) {
     schedule(coordinator -> {
       work.accept(coordinator);
       return Boolean.TRUE;
@@ -348,8 +348,8 @@ public final class Cluster implements AutoCloseable {
     try {
       return loop.call(() -> work.apply(scheduling)).join();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof RutileException refusal) {
-        throw refusal;
+      if (e.getCause() instanceof RutileException cause) {
+        throw cause;
       }
       throw e;
     }
@@ -359,20 +359,20 @@ public final class Cluster implements AutoCloseable {
    * Starts the operators of an admin request, waiting for peer IDs if needed. Returns the reason if
    * the request was rejected.
    */
-  public Optional<String> submit(AdminOperators.Order order) {
+  public Optional<String> submit(AdminOperators.Request command) {
     return peerIds.retryIfExhausted(() ->
         schedule(
-            coordinator -> Optional.ofNullable(AdminOperators.start(coordinator, image(), order))));
+            coordinator -> Optional.ofNullable(AdminOperators.start(coordinator, image(), command))));
   }
 
   /** Records an upcoming split, so that the resulting regions are not merged for a while. */
-  public void noteSplit(long oldRegion, LongStream newRegions) {
+  public void recordSplit(long oldRegion, LongStream newRegions) {
     loop.offer(
         new ClusterCommand.Call(
             () -> {
               long now = clock.monotonicNanos();
-              scheduling.mergeChecker().noteSplit(oldRegion, now);
-              newRegions.forEach(id -> scheduling.mergeChecker().noteSplit(id, now));
+              scheduling.mergeChecker().recordSplit(oldRegion, now);
+              newRegions.forEach(id -> scheduling.mergeChecker().recordSplit(id, now));
             },
             () -> {}));
   }
@@ -381,8 +381,8 @@ public final class Cluster implements AutoCloseable {
     return new RegionSplitter(clock, this);
   }
 
-  public ScatterRounds scattering() {
-    return new ScatterRounds(this);
+  public BatchScatterer scatterer() {
+    return new BatchScatterer(this);
   }
 
   public SchedulerTable schedulers() {
@@ -390,9 +390,9 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Drops the region map. It is rebuilt from heartbeats as the stores reconnect. */
-  public void forgetRegions() {
-    loop.offer(new ClusterCommand.RegionsForget());
-    onLoop(SchedulingCoordinator::prepareAgain);
+  public void dropRegions() {
+    loop.offer(new ClusterCommand.AllRegionsDrop());
+    runOnLoop(SchedulingCoordinator::resetReadiness);
     streams.endAll();
   }
 
@@ -409,12 +409,12 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** The persisted cluster metadata. */
-  public io.rutile.proto.metapb.Cluster description() {
+  public io.rutile.proto.metapb.Cluster metadata() {
     return Stored.parse(
         io.rutile.proto.metapb.Cluster.parser(), meta.prefix(paths.cluster()).getFirst());
   }
 
-  public void describe(io.rutile.proto.metapb.Cluster changed) {
+  public void putMetadata(io.rutile.proto.metapb.Cluster changed) {
     meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.cluster(), changed.toByteArray());
   }
 
@@ -461,13 +461,13 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Handles a store heartbeat, and returns the store's previous state. */
-  public StoreInfo heartbeat(StoreStats stats) {
+  public StoreInfo handleStoreHeartbeat(StoreStats stats) {
     StoreInfo store = reportingStore(stats.getStoreId());
     usage.onHeartbeat(stats);
     loop.report(
         new ClusterCommand.StoreReport(stats, clock.wallMillis() * 1_000_000L),
         stats.getSerializedSize());
-    if (clock.monotonicNanos() - store.persistedNanos() > PERSIST_NANOS) {
+    if (clock.monotonicNanos() - store.persistedNanos() > PERSIST_INTERVAL_NANOS) {
       stores.persistHeartbeat(store.id());
     }
     return store;
@@ -479,12 +479,12 @@ public final class Cluster implements AutoCloseable {
    */
   public void reportBuckets(Buckets buckets) {
     loop.offer(new ClusterCommand.BucketsReport(buckets));
-    onLoop(coordinator -> {});
+    runOnLoop(coordinator -> {});
   }
 
-  /** Whether an under-replicated region is being repaired; see {@link RepairCopies}. */
+  /** Whether an under-replicated region is being repaired; see {@link RepairDetector}. */
   public boolean isRepairing() {
-    return repairCopies.areInFlight(image(), placement.current());
+    return repairCopies.isRepairInFlight(image(), placement.current());
   }
 
   /** The cluster version, which is the lowest version of any store. */
@@ -514,7 +514,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Runs the periodic maintenance tasks. Called on a virtual thread. */
-  public void housekeep() {
+  public void runMaintenance() {
     regionCapacity.check(image().regions().size(), meta.heapBytes());
     stores.advanceStates();
     schedulers.persistState(clock.wallMillis());

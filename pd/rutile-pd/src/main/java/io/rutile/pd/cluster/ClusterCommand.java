@@ -14,9 +14,9 @@ public sealed interface ClusterCommand {
    * A region heartbeat. It may be lost when the loop stops, since the next one repeats it.
    *
    * @param sink receives any error
-   * @param handled called once the heartbeat is processed, so that the stream can deliver more
+   * @param onHandled called once the heartbeat is processed, so that the stream can deliver more
    */
-  record RegionReport(RegionHeartbeatRequest request, OrderSink sink, Runnable handled)
+  record RegionReport(RegionHeartbeatRequest request, OrderSink sink, Runnable onHandled)
       implements ClusterCommand {}
 
   /** A store heartbeat. It may be lost, since the next one repeats it. */
@@ -29,13 +29,13 @@ public sealed interface ClusterCommand {
   record StoreUpdate(long storeId, UnaryOperator<StoreInfo> change) implements ClusterCommand {}
 
   /** Drops a tombstone store. Sent after its record is deleted. */
-  record StoreForget(long storeId) implements ClusterCommand {}
+  record StoreDrop(long storeId) implements ClusterCommand {}
 
   /** Drops all regions. Heartbeats restore them. */
-  record RegionsForget() implements ClusterCommand {}
+  record AllRegionsDrop() implements ClusterCommand {}
 
   /** Drops one region. Its next heartbeat restores it. */
-  record RegionForget(long regionId) implements ClusterCommand {}
+  record RegionDrop(long regionId) implements ClusterCommand {}
 
   /** The configuration changed. Sent after the change is persisted. */
   record ConfigChange(PdConfig config) implements ClusterCommand {}
@@ -46,7 +46,7 @@ public sealed interface ClusterCommand {
   /**
    * A task that must run on the loop's thread.
    *
-   * @param abandoned called instead if the loop stops first
+   * @param onAbandoned called instead if the loop stops first
    */
-  record Call(Runnable work, Runnable abandoned) implements ClusterCommand {}
+  record Call(Runnable work, Runnable onAbandoned) implements ClusterCommand {}
 }

@@ -38,7 +38,7 @@ public final class ClusterLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLoop.class);
 
   /** The maximum number of commands handled before the image is published and timers run. */
-  private static final int BATCH = 1024;
+  private static final int MAX_BATCH_SIZE = 1024;
 
   private static final int LARGE_REPORT_BYTES = 4 << 10;
   private static final long TICK_NANOS = 10_000_000L;
@@ -50,7 +50,7 @@ public final class ClusterLoop implements AutoCloseable {
   private final LinkedBlockingQueue<ClusterCommand> queue = new LinkedBlockingQueue<>();
   private volatile ClusterImage image;
   private volatile boolean running = true;
-  private ClusterImage building;
+  private ClusterImage nextImage;
   private @Nullable Coordinator coordinator;
   private volatile @Nullable Thread thread;
   private long nextTickNanos;
@@ -68,37 +68,37 @@ public final class ClusterLoop implements AutoCloseable {
     this.streams = streams;
     this.storage = storage;
     long now = clock.monotonicNanos();
-    this.building = new ClusterImage(config, LongTree.empty(), storage.load(), now);
-    this.image = building;
+    this.nextImage = new ClusterImage(config, LongTree.empty(), storage.load(), now);
+    this.image = nextImage;
     this.nextTickNanos = now;
     this.nextKeepAliveNanos = now + KEEP_ALIVE_NANOS;
   }
 
   /** Sets the coordinator. Call before the loop starts. */
-  public void coordinator(Coordinator coordinator) {
+  public void setCoordinator(Coordinator coordinator) {
     this.coordinator = coordinator;
   }
 
   /** Adds a store that was loaded from disk. Call before the loop starts. */
   public void load(StoreInfo store) {
-    building = building.withStore(store);
-    image = building;
+    nextImage = nextImage.withStore(store);
+    image = nextImage;
   }
 
   /** Seeds the region map, unless it already has regions. Call before the loop starts. */
   public void seed(List<Region> regions) {
-    RegionImage seeded = building.regions();
+    RegionImage seeded = nextImage.regions();
     if (seeded.size() > 0) {
       return;
     }
     for (Region meta : regions) {
       RegionInfo region = RegionInfo.inherited(meta, null);
-      if (seeded.staleness(region) == null) {
+      if (seeded.staleReason(region) == null) {
         seeded = storage.put(seeded, region);
       }
     }
-    building = building.withRegions(seeded);
-    image = building;
+    nextImage = nextImage.withRegions(seeded);
+    image = nextImage;
   }
 
   public void start() {
@@ -118,7 +118,7 @@ public final class ClusterLoop implements AutoCloseable {
   /** Queues a heartbeat, and waits until it is handled if it is large or the queue is long. */
   public void report(ClusterCommand heartbeat, int serializedBytes) {
     queue.add(heartbeat);
-    if (serializedBytes >= LARGE_REPORT_BYTES || queue.size() > 2 * BATCH) {
+    if (serializedBytes >= LARGE_REPORT_BYTES || queue.size() > 2 * MAX_BATCH_SIZE) {
       call(() -> true).join();
     }
   }
@@ -143,7 +143,7 @@ public final class ClusterLoop implements AutoCloseable {
     }
     queue.add(call);
     if (!running && queue.remove(call)) {
-      call.abandoned().run();
+      call.onAbandoned().run();
     }
     return result;
   }
@@ -172,23 +172,23 @@ public final class ClusterLoop implements AutoCloseable {
     while (command != null) {
       handle(command);
       handled++;
-      command = handled < BATCH ? queue.poll() : null;
+      command = handled < MAX_BATCH_SIZE ? queue.poll() : null;
     }
     long now = clock.monotonicNanos();
-    building = building.at(now);
-    image = building;
+    nextImage = nextImage.withTime(now);
+    image = nextImage;
     if (now - nextTickNanos >= 0) {
       nextTickNanos = now + TICK_NANOS;
       storage.flush();
       if (coordinator != null) {
-        coordinator.onTick(building);
+        coordinator.onTick(nextImage);
       }
     }
     if (now - nextKeepAliveNanos >= 0) {
       nextKeepAliveNanos = now + KEEP_ALIVE_NANOS;
       streams.keepAlive();
-      building = building.withRegions(building.regions().expireSuperseded(superseded));
-      superseded = building.regions().superseded();
+      nextImage = nextImage.withRegions(nextImage.regions().expireSuperseded(superseded));
+      superseded = nextImage.regions().superseded();
     }
     return handled > 0;
   }
@@ -199,17 +199,17 @@ public final class ClusterLoop implements AutoCloseable {
       case ClusterCommand.StoreReport report -> handle(report);
       case ClusterCommand.StorePut put -> put(put.store());
       case ClusterCommand.StoreUpdate update -> {
-        StoreInfo store = building.store(update.storeId());
+        StoreInfo store = nextImage.store(update.storeId());
         if (store != null) {
           put(update.change().apply(store));
         }
       }
-      case ClusterCommand.StoreForget forget -> {
-        building = building.withoutStore(forget.storeId());
-        image = building;
+      case ClusterCommand.StoreDrop drop -> {
+        nextImage = nextImage.withoutStore(drop.storeId());
+        image = nextImage;
       }
-      case ClusterCommand.RegionsForget forget -> {
-        building
+      case ClusterCommand.AllRegionsDrop drop -> {
+        nextImage
             .regions()
             .tree()
             .forEach(
@@ -218,89 +218,89 @@ public final class ClusterLoop implements AutoCloseable {
                   storage.delete(region.id());
                   return true;
                 });
-        building = building.withRegions(RegionImage.EMPTY);
-        image = building;
+        nextImage = nextImage.withRegions(RegionImage.EMPTY);
+        image = nextImage;
       }
-      case ClusterCommand.RegionForget forget -> {
-        storage.delete(forget.regionId());
-        building = building.withRegions(building.regions().remove(forget.regionId()));
-        image = building;
+      case ClusterCommand.RegionDrop drop -> {
+        storage.delete(drop.regionId());
+        nextImage = nextImage.withRegions(nextImage.regions().remove(drop.regionId()));
+        image = nextImage;
       }
       case ClusterCommand.ConfigChange change -> {
-        building = building.withConfig(change.config());
-        image = building;
+        nextImage = nextImage.withConfig(change.config());
+        image = nextImage;
       }
       case ClusterCommand.BucketsReport report -> handle(report.buckets());
       case ClusterCommand.Call call -> {
-        building = building.at(clock.monotonicNanos());
-        image = building;
+        nextImage = nextImage.withTime(clock.monotonicNanos());
+        image = nextImage;
         call.work().run();
       }
     }
   }
 
   private void put(StoreInfo store) {
-    building = building.withStore(store);
-    image = building;
+    nextImage = nextImage.withStore(store);
+    image = nextImage;
   }
 
   private void handle(ClusterCommand.StoreReport report) {
-    StoreInfo store = building.store(report.stats().getStoreId());
+    StoreInfo store = nextImage.store(report.stats().getStoreId());
     if (store == null) {
       return;
     }
     put(store.withHeartbeat(report.stats(), report.wallNanos(), clock.monotonicNanos()));
     if (coordinator != null) {
-      coordinator.onStore(building, report.stats());
+      coordinator.onStore(nextImage, report.stats());
     }
   }
 
   private void handle(ClusterCommand.RegionReport report) {
     RegionHeartbeatRequest request = report.request();
     try {
-      String refusal = RegionReports.defect(request);
-      if (refusal == null) {
-        refusal = accept(request);
+      String error = RegionReports.validate(request);
+      if (error == null) {
+        error = accept(request);
       }
-      if (refusal != null) {
-        streams.sendError(report.sink(), request.getLeader(), refusal);
+      if (error != null) {
+        streams.sendError(report.sink(), request.getLeader(), error);
       }
     } finally {
-      report.handled().run();
+      report.onHandled().run();
     }
   }
 
   private @Nullable String accept(RegionHeartbeatRequest request) {
-    RegionImage regions = building.regions();
+    RegionImage regions = nextImage.regions();
     RegionInfo known = regions.region(request.getRegion().getId());
     RegionInfo region = RegionReports.toRegion(request, known);
-    String stale = regions.staleness(region);
-    if (stale != null) {
-      return stale;
+    String staleReason = regions.staleReason(region);
+    if (staleReason != null) {
+      return staleReason;
     }
     if (known != null && RegionReports.changesRangeWithinEpoch(known, region)) {
       return "region key range changed without a new epoch version: " + region + ", known " + known;
     }
     if (known != null) {
-      region = RegionReports.withAbsorbed(region, known, regions);
+      region = RegionReports.withMergedSizes(region, known, regions);
     }
-    building = building.withRegions(storage.put(regions, region)).at(clock.monotonicNanos());
+    nextImage = nextImage.withRegions(storage.put(regions, region)).withTime(clock.monotonicNanos());
     if (coordinator != null) {
-      coordinator.onRegion(building, region);
+      coordinator.onRegion(nextImage, region);
     }
     return null;
   }
 
   private void handle(Buckets buckets) {
-    RegionInfo region = building.regions().region(buckets.getRegionId());
+    RegionInfo region = nextImage.regions().region(buckets.getRegionId());
     if (region == null || !region.isReported()) {
       return;
     }
     Buckets known = region.flow().buckets();
     if (known == null || known.getVersion() <= buckets.getVersion()) {
-      building =
-          building.withRegions(
-              building.regions().put(region.withFlow(region.flow().withBuckets(buckets))));
+      nextImage =
+          nextImage.withRegions(
+              nextImage.regions().put(region.withFlow(region.flow().withBuckets(buckets))));
       if (coordinator != null) {
         coordinator.onBuckets(buckets);
       }
@@ -320,9 +320,9 @@ public final class ClusterLoop implements AutoCloseable {
     }
     for (ClusterCommand command = queue.poll(); command != null; command = queue.poll()) {
       if (command instanceof ClusterCommand.Call call) {
-        call.abandoned().run();
+        call.onAbandoned().run();
       }
     }
-    storage.release(building.regions());
+    storage.release(nextImage.regions());
   }
 }

@@ -63,15 +63,15 @@ final class HotRecorder {
   }
 
   private static HotRecord record(long wallMillis, HotKind kind, HotPeer peer, RegionInfo region) {
-    Peer member = region.peerOnStore(peer.storeId());
+    Peer regionPeer = region.peerOnStore(peer.storeId());
     return new HotRecord(
         wallMillis,
         peer.regionId(),
-        member == null ? 0 : member.getId(),
+        regionPeer == null ? 0 : regionPeer.getId(),
         peer.storeId(),
         peer.leader(),
         peer.learner(),
-        HotRecord.word(kind),
+        HotRecord.kindName(kind),
         peer.degree(),
         peer.load().bytes(),
         peer.load().keys(),

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderSession implements AutoCloseable {
   /** How long to wait for a keyspace's region boundaries. Shorter than the client's timeout. */
-  private static final long BOUNDS_NANOS = 2_000_000_000L;
+  private static final long BOUNDS_TIMEOUT_NANOS = 2_000_000_000L;
 
   private static final long BOUNDS_POLL_NANOS = 50_000_000L;
 
@@ -86,22 +86,22 @@ public final class LeaderSession implements AutoCloseable {
     this.keyspaces = new Keyspaces(clock, meta, paths);
     this.gc = new GcStates(clock, meta, paths, keyspaces);
     this.resourceGroups = new ResourceGroups(clock, meta);
-    ControllerSettings.establish(meta);
+    ControllerSettings.initialize(meta);
     if (exists) {
       startCluster();
       cluster().image().storeList().forEach(store -> inheritedStores.add(store.id()));
     }
-    config.guard((before, after) -> {
-      Cluster running = cluster;
-      if (running != null) {
-        running.placement().follow(before, after);
+    config.setGuard((before, after) -> {
+      Cluster currentCluster = cluster;
+      if (currentCluster != null) {
+        currentCluster.placement().onConfigChange(before, after);
       }
     });
     config.onChange(changed -> {
-      Cluster running = cluster;
-      if (running != null) {
-        running.loop().offer(new ClusterCommand.ConfigChange(changed));
-        running.replicationMode().follow(changed.replicationMode());
+      Cluster currentCluster = cluster;
+      if (currentCluster != null) {
+        currentCluster.loop().offer(new ClusterCommand.ConfigChange(changed));
+        currentCluster.replicationMode().onConfigChange(changed.replicationMode());
       }
     });
     if (exists) {
@@ -123,9 +123,9 @@ public final class LeaderSession implements AutoCloseable {
 
   private void startCluster() {
     Cluster loaded =
-        Cluster.load(environment, meta, paths, config.inForce(), clusterId, ids, this::timestamp);
+        Cluster.load(environment, meta, paths, config.effective(), clusterId, ids, this::timestamp);
     cluster = loaded;
-    markKeyspaces(loaded);
+    addKeyspaceLabelRules(loaded);
     environment.threads().start(loaded.loop());
   }
 
@@ -138,42 +138,42 @@ public final class LeaderSession implements AutoCloseable {
   }
 
   /** Adds the boundary label rule of every keyspace that lacks one. */
-  private void markKeyspaces(Cluster running) {
-    RegionLabels marked = running.labeler().current();
+  private void addKeyspaceLabelRules(Cluster currentCluster) {
+    RegionLabels labels = currentCluster.labeler().current();
     List<RegionLabelRule> missing = new ArrayList<>();
     for (KeyspaceMeta keyspace : keyspaces.list(0, 0)) {
-      if (marked.rule(KeyspaceBoundaries.ruleId(keyspace.getId())) == null) {
+      if (labels.rule(KeyspaceBoundaries.ruleId(keyspace.getId())) == null) {
         missing.add(KeyspaceBoundaries.rule(keyspace.getId()));
       }
     }
     if (!missing.isEmpty()) {
-      running.labeler().putOwn(missing);
+      currentCluster.labeler().putSystemRules(missing);
     }
   }
 
   /** Restores any of these keyspaces that PD has lost. */
   public void restoreKeyspaces(List<KeyspaceMeta> copies) {
-    Cluster running = cluster;
-    if (running != null) {
+    Cluster currentCluster = cluster;
+    if (currentCluster != null) {
       copies.forEach(keyspaces::restore);
-      markKeyspaces(running);
+      addKeyspaceLabelRules(currentCluster);
     }
   }
 
   /** Creates a keyspace, and a label rule that splits regions at its boundaries. */
   public KeyspaceMeta createKeyspace(String name, Map<String, String> items) {
-    Cluster running = cluster();
+    Cluster currentCluster = cluster();
     KeyspaceMeta created = keyspaces.create(name, items);
-    running.labeler().putOwn(List.of(KeyspaceBoundaries.rule(created.getId())));
+    currentCluster.labeler().putSystemRules(List.of(KeyspaceBoundaries.rule(created.getId())));
     return created;
   }
 
   /** Creates a keyspace with a given ID and state, for restored data. */
   public KeyspaceMeta createKeyspace(
       int id, String name, KeyspaceState state, Map<String, String> items) {
-    Cluster running = cluster();
+    Cluster currentCluster = cluster();
     KeyspaceMeta created = keyspaces.create(id, name, state, items);
-    running.labeler().putOwn(List.of(KeyspaceBoundaries.rule(id)));
+    currentCluster.labeler().putSystemRules(List.of(KeyspaceBoundaries.rule(id)));
     return created;
   }
 
@@ -186,7 +186,7 @@ public final class LeaderSession implements AutoCloseable {
    */
   public KeyspaceMeta loadKeyspace(String name) {
     KeyspaceMeta keyspace = keyspaces.load(name);
-    long deadline = clock.monotonicNanos() + BOUNDS_NANOS;
+    long deadline = clock.monotonicNanos() + BOUNDS_TIMEOUT_NANOS;
     while (!hasBounds(keyspace)) {
       if (clock.monotonicNanos() - deadline >= 0) {
         throw new ClusterException(
@@ -270,27 +270,27 @@ public final class LeaderSession implements AutoCloseable {
    * @throws ClusterException while the cluster is not bootstrapped
    */
   public Cluster cluster() {
-    Cluster running = cluster;
-    if (running == null) {
+    Cluster currentCluster = cluster;
+    if (currentCluster == null) {
       throw ClusterException.notBootstrapped();
     }
-    return running;
+    return currentCluster;
   }
 
   /** Runs the periodic maintenance tasks. Called on a virtual thread. */
-  public void housekeep() {
+  public void runMaintenance() {
     config.expire();
-    Cluster running = cluster;
-    if (running != null) {
-      running.housekeep();
+    Cluster currentCluster = cluster;
+    if (currentCluster != null) {
+      currentCluster.runMaintenance();
     }
   }
 
   @Override
   public void close() {
-    Cluster running = cluster;
-    if (running != null) {
-      running.close();
+    Cluster currentCluster = cluster;
+    if (currentCluster != null) {
+      currentCluster.close();
     }
   }
 }

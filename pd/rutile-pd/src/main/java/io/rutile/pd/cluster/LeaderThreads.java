@@ -3,7 +3,7 @@ package io.rutile.pd.cluster;
 /** Runs a leader's background work, on real threads or in a simulation. */
 public interface LeaderThreads {
   /** Runs the work on dedicated threads. */
-  LeaderThreads OWN =
+  LeaderThreads DEDICATED =
       new LeaderThreads() {
         @Override
         public void start(ClusterLoop loop) {
@@ -11,7 +11,7 @@ public interface LeaderThreads {
         }
 
         @Override
-        public void background(String name, Runnable work) {
+        public void runInBackground(String name, Runnable work) {
           Thread.ofVirtual().name(name).start(work);
         }
       };
@@ -20,5 +20,5 @@ public interface LeaderThreads {
   void start(ClusterLoop loop);
 
   /** Runs a task that may block on the replicated store, which the cluster loop must not do. */
-  void background(String name, Runnable work);
+  void runInBackground(String name, Runnable work);
 }

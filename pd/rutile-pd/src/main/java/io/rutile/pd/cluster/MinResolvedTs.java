@@ -15,19 +15,19 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class MinResolvedTs {
   /** The maximum unsigned value, reported for a store that does not affect the minimum. */
-  public static final long NOTHING = -1;
+  public static final long UNBOUNDED = -1;
 
   private final MetaKv meta;
   private final String path;
   private final Map<Long, Long> byStore = new ConcurrentHashMap<>();
-  private volatile long cluster;
-  private volatile boolean filled;
+  private volatile long clusterMinimum;
+  private volatile boolean mapComplete;
 
   MinResolvedTs(MetaKv meta, String path) {
     this.meta = meta.exempt();
     this.path = path;
     String saved = meta.text(path);
-    this.cluster = saved == null ? 0 : Long.parseUnsignedLong(saved, 16);
+    this.clusterMinimum = saved == null ? 0 : Long.parseUnsignedLong(saved, 16);
   }
 
   public void report(long storeId, long ts) {
@@ -39,50 +39,50 @@ public final class MinResolvedTs {
     return byStore.getOrDefault(storeId, 0L);
   }
 
-  /** Each store's last reported value, or {@link #NOTHING} for a store that does not count. */
+  /** Each store's last reported value, or {@link #UNBOUNDED} for a store that does not count. */
   public Map<Long, Long> ofStores(Collection<Long> ids, ClusterImage image) {
-    Map<Long, Long> found = new TreeMap<>();
+    Map<Long, Long> result = new TreeMap<>();
     for (long id : ids) {
       StoreInfo store = image.store(id);
-      found.put(id, store != null && counts(store, image) ? ofStore(id) : NOTHING);
+      result.put(id, store != null && affectsMinimum(store, image) ? ofStore(id) : UNBOUNDED);
     }
-    return found;
+    return result;
   }
 
   /**
    * Whether the store contributes to the minimum. After a PD leader change, region leaders are
    * unknown until the map is complete, so until then every store that may hold regions contributes.
    */
-  private boolean counts(StoreInfo store, ClusterImage image) {
-    boolean leads =
-        isFilled(image)
+  private boolean affectsMinimum(StoreInfo store, ClusterImage image) {
+    boolean mayHaveLeaders =
+        isMapComplete(image)
             ? image.regions().onStore(store.id()).leaderCount() > 0
-            : !image.isEmptied(store);
-    return !store.isRemoved() && !store.isTiFlash() && leads;
+            : !image.isDrained(store);
+    return !store.isRemoved() && !store.isTiFlash() && mayHaveLeaders;
   }
 
   /** Whether the region map is complete. Once it is, the result is cached. */
-  private boolean isFilled(ClusterImage image) {
-    filled = image.regions().size() > 0 && (filled || image.regions().isComplete());
-    return filled;
+  private boolean isMapComplete(ClusterImage image) {
+    mapComplete = image.regions().size() > 0 && (mapComplete || image.regions().isComplete());
+    return mapComplete;
   }
 
   /** The cluster's minimum, or 0 until every store has reported. */
-  public long cluster() {
-    return cluster;
+  public long clusterMinimum() {
+    return clusterMinimum;
   }
 
   /** Persists the minimum if it has advanced. */
   void persist(ClusterImage image) {
     long lowest = Long.MAX_VALUE;
     for (StoreInfo store : image.liveStores()) {
-      if (counts(store, image)) {
+      if (affectsMinimum(store, image)) {
         lowest = Math.min(lowest, ofStore(store.id()));
       }
     }
-    if (lowest != Long.MAX_VALUE && lowest > cluster) {
+    if (lowest != Long.MAX_VALUE && lowest > clusterMinimum) {
       meta.put(path, Long.toUnsignedString(lowest, 16));
-      cluster = lowest;
+      clusterMinimum = lowest;
     }
   }
 }

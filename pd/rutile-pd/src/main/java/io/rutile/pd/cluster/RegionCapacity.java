@@ -30,11 +30,11 @@ public final class RegionCapacity {
     this.nextWarningNanos = clock.monotonicNanos();
   }
 
-  long regionsMax(long metadataBytes) {
-    return regionsMax(heapBytes, metadataBytes);
+  long maxRegions(long metadataBytes) {
+    return maxRegions(heapBytes, metadataBytes);
   }
 
-  public static long regionsMax(long heapBytes, long metadataBytes) {
+  public static long maxRegions(long heapBytes, long metadataBytes) {
     long unused = Math.max(0, Share.PD_METADATA.bytes(heapBytes) - metadataBytes);
     return (heapBytes / 16 + unused) / REGION_BYTES;
   }
@@ -44,7 +44,7 @@ public final class RegionCapacity {
    * whether it logged.
    */
   boolean check(long regions, long metadataBytes) {
-    long capacity = regionsMax(metadataBytes);
+    long capacity = maxRegions(metadataBytes);
     long now = clock.monotonicNanos();
     if (regions * 10 < capacity * 9 || now - nextWarningNanos < 0) {
       return false;

@@ -28,7 +28,7 @@ final class RegionReports {
    */
   static RegionInfo toRegion(RegionHeartbeatRequest report, @Nullable RegionInfo known) {
     long seconds = intervalSeconds(report, known);
-    long size = mib(report.getApproximateSize());
+    long size = toMib(report.getApproximateSize());
     long keys = report.getApproximateKeys();
     boolean measured = size != 0;
     if (!measured) {
@@ -45,8 +45,8 @@ final class RegionReports {
             size,
             keys,
             measured,
-            mib(report.getApproximateKvSize()),
-            mib(report.getApproximateColumnarKvSize()),
+            toMib(report.getApproximateKvSize()),
+            toMib(report.getApproximateColumnarKvSize()),
             cpu,
             seconds,
             report.getQueryStats(),
@@ -84,17 +84,17 @@ final class RegionReports {
    * Adds the sizes of the regions that were merged into this one. A merge target reports its former
    * size until it is measured again.
    */
-  static RegionInfo withAbsorbed(RegionInfo region, RegionInfo known, RegionImage regions) {
+  static RegionInfo withMergedSizes(RegionInfo region, RegionInfo known, RegionImage regions) {
     if (known.hasSameRange(region) || !region.encloses(known.startKey(), known.endKey())) {
       return region;
     }
     // TiKV's report may already include the merged regions.
     long mib = Math.min(region.sizeMib(), known.sizeMib());
     long keys = Math.min(region.flow().keys(), known.flow().keys());
-    for (RegionInfo part : regions.displacedBy(region)) {
+    for (RegionInfo source : regions.displacedBy(region)) {
       // An empty region counts as 1 MiB, but a merge of many empty regions is still empty.
-      mib += part.sizeMib() > 1 ? part.sizeMib() : 0;
-      keys += part.flow().keys();
+      mib += source.sizeMib() > 1 ? source.sizeMib() : 0;
+      keys += source.flow().keys();
     }
     return mib > region.sizeMib() ? region.withFlow(region.flow().withSize(mib, keys)) : region;
   }
@@ -109,11 +109,11 @@ final class RegionReports {
       return buckets;
     }
     List<ByteString> keys = buckets.getKeysList();
-    boolean fit =
+    boolean matchesRange =
         keys.size() >= 2
             && keys.getFirst().equals(reported.getStartKey())
             && keys.getLast().equals(reported.getEndKey());
-    return fit ? buckets : null;
+    return matchesRange ? buckets : null;
   }
 
   /**
@@ -132,12 +132,12 @@ final class RegionReports {
   }
 
   /** Converts bytes to MiB. A nonzero size is at least 1. */
-  private static long mib(long bytes) {
+  private static long toMib(long bytes) {
     return bytes == 0 ? 0 : Math.max(1, bytes / MIB);
   }
 
   /** Returns why the heartbeat is invalid, or null if it is valid. */
-  static @Nullable String defect(RegionHeartbeatRequest report) {
+  static @Nullable String validate(RegionHeartbeatRequest report) {
     if (!report.hasRegion() || report.getRegion().getId() == 0) {
       return "invalid request region, " + report.getRegion().getId();
     }

@@ -22,8 +22,8 @@ import java.util.concurrent.locks.LockSupport;
  * so call it on a virtual thread.
  */
 public final class RegionSplitter {
-  private static final long ROUND_NANOS = 60_000_000_000L;
-  private static final long WATCH_NANOS = 100_000_000L;
+  private static final long ATTEMPT_TIMEOUT_NANOS = 60_000_000_000L;
+  private static final long POLL_NANOS = 100_000_000L;
 
   private final Clock clock;
   private final Cluster cluster;
@@ -48,21 +48,21 @@ public final class RegionSplitter {
    * @param retries the number of retries for regions that cannot split yet
    */
   public Outcome split(Collection<byte[]> keys, long retries) {
-    TreeSet<byte[]> wanted = new TreeSet<>(Bytes.ORDER);
-    wanted.addAll(keys);
-    TreeSet<byte[]> open = new TreeSet<>(wanted);
-    int attempts = Attempts.of(retries);
+    TreeSet<byte[]> splitKeys = new TreeSet<>(Bytes.ORDER);
+    splitKeys.addAll(keys);
+    TreeSet<byte[]> pendingKeys = new TreeSet<>(splitKeys);
+    int attempts = Attempts.forRetries(retries);
     for (int attempt = 0; attempt < attempts; attempt++) {
-      await(start(open), open);
-      if (open.isEmpty()) {
+      await(start(pendingKeys), pendingKeys);
+      if (pendingKeys.isEmpty()) {
         break;
       }
       if (attempt + 1 < attempts) {
         Attempts.pauseAfter(attempt);
       }
     }
-    int percentage = wanted.isEmpty() ? 0 : (wanted.size() - open.size()) * 100 / wanted.size();
-    return new Outcome(percentage, beginningAt(wanted));
+    int percentage = splitKeys.isEmpty() ? 0 : (splitKeys.size() - pendingKeys.size()) * 100 / splitKeys.size();
+    return new Outcome(percentage, regionIdsStartingAt(splitKeys));
   }
 
   private RegionTree regions() {
@@ -74,7 +74,7 @@ public final class RegionSplitter {
     return region != null && Bytes.compare(region.startKey(), key) == 0;
   }
 
-  private List<Long> beginningAt(Collection<byte[]> keys) {
+  private List<Long> regionIdsStartingAt(Collection<byte[]> keys) {
     List<Long> ids = new ArrayList<>();
     for (byte[] key : keys) {
       RegionInfo region = regions().find(key);
@@ -86,10 +86,10 @@ public final class RegionSplitter {
   }
 
   /** Starts an operator for each region that can split, and returns their split keys by region. */
-  private Map<Long, TreeSet<byte[]>> start(TreeSet<byte[]> open) {
+  private Map<Long, TreeSet<byte[]>> start(TreeSet<byte[]> pendingKeys) {
     Map<Long, TreeSet<byte[]>> byRegion = new LinkedHashMap<>();
-    open.removeIf(this::isBoundary);
-    for (byte[] key : open) {
+    pendingKeys.removeIf(this::isBoundary);
+    for (byte[] key : pendingKeys) {
       RegionInfo region = regions().find(key);
       if (region != null && region.leader() != null && region.isHealthy()) {
         byRegion.computeIfAbsent(region.id(), id -> new TreeSet<>(Bytes.ORDER)).add(key);
@@ -97,8 +97,8 @@ public final class RegionSplitter {
     }
     Map<Long, TreeSet<byte[]>> started = new TreeMap<>();
     byRegion.forEach((id, keys) -> {
-      AdminOperators.Order order = new AdminOperators.Split(id, "usekey", List.copyOf(keys));
-      if (cluster.submit(order).isEmpty()) {
+      AdminOperators.Request request = new AdminOperators.Split(id, "usekey", List.copyOf(keys));
+      if (cluster.submit(request).isEmpty()) {
         started.put(id, keys);
       }
     });
@@ -109,17 +109,17 @@ public final class RegionSplitter {
    * Waits until every split has finished or failed, and removes the finished keys from {@code
    * open}.
    */
-  private void await(Map<Long, TreeSet<byte[]>> started, TreeSet<byte[]> open) {
-    long deadline = clock.monotonicNanos() + ROUND_NANOS;
+  private void await(Map<Long, TreeSet<byte[]>> started, TreeSet<byte[]> pendingKeys) {
+    long deadline = clock.monotonicNanos() + ATTEMPT_TIMEOUT_NANOS;
     while (!started.isEmpty() && clock.monotonicNanos() - deadline < 0) {
       started.values().forEach(keys -> keys.removeIf(this::isBoundary));
       started.values().removeIf(Collection::isEmpty);
       started.keySet().removeIf(this::hasFailed);
       if (!started.isEmpty()) {
-        LockSupport.parkNanos(WATCH_NANOS);
+        LockSupport.parkNanos(POLL_NANOS);
       }
     }
-    open.removeIf(this::isBoundary);
+    pendingKeys.removeIf(this::isBoundary);
   }
 
   private boolean hasFailed(long regionId) {

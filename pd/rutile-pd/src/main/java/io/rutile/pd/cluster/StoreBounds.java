@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreBounds {
   /** Allows one store per 512 KiB of heap, and at least 256. */
-  public static final long STORES_MAX = Math.max(256, Share.PD_METADATA.bytes() / (128 << 10));
+  public static final long MAX_STORES = Math.max(256, Share.PD_METADATA.bytes() / (128 << 10));
 
-  static final int LABELS_MAX = 64;
+  static final int MAX_LABELS = 64;
 
   private StoreBounds() {}
 
@@ -24,19 +24,19 @@ public final class StoreBounds {
    * @throws ClusterException if the store would exceed a limit
    */
   static void check(Store store, @Nullable StoreInfo known, int registered) {
-    if (known == null && registered >= STORES_MAX) {
+    if (known == null && registered >= MAX_STORES) {
       throw ClusterException.unknown(
           Texts.format(
               "too many stores: the limit is %d; run `rutile pd-ctl store remove-tombstone` or increase"
                   + " PD's heap",
-              STORES_MAX));
+              MAX_STORES));
     }
     int labels = store.getLabelsCount();
-    if (labels > LABELS_MAX && (known == null || labels > known.meta().getLabelsCount())) {
+    if (labels > MAX_LABELS && (known == null || labels > known.meta().getLabelsCount())) {
       throw ClusterException.unknown(
           Texts.format(
               "too many labels on store %d: %d, the limit is %d",
-              store.getId(), labels, LABELS_MAX));
+              store.getId(), labels, MAX_LABELS));
     }
   }
 }

@@ -24,9 +24,9 @@ public final class StoreProgress {
   static final long SAMPLE_NANOS = 10_000_000_000L;
 
   /** Ten minutes of samples. */
-  static final int SAMPLES_MAX = 61;
+  static final int MAX_SAMPLES = 61;
 
-  private final Map<Long, Track> tracks = new HashMap<>();
+  private final Map<Long, Tracker> trackers = new HashMap<>();
 
   /**
    * New stores' target sizes from the last forecast, which unlike an even share accounts for zones.
@@ -75,35 +75,35 @@ public final class StoreProgress {
   private record Sample(long nanos, double doneMib) {}
 
   /** The history of one store's current action. */
-  private static final class Track {
+  private static final class Tracker {
     private final Action action;
     private final Deque<Sample> samples = new ArrayDeque<>();
     private final double startMib;
     private double totalMib;
 
-    Track(Observation first) {
+    Tracker(Observation first) {
       this.action = first.action;
       this.startMib = first.sizeMib;
     }
 
-    Progress advance(Observation now, long nowNanos) {
+    Progress advance(Observation observation, long nowNanos) {
       totalMib =
           switch (action) {
-            case PREPARING -> now.shareMib;
-            case BALANCING -> Math.max(0, now.shareMib - startMib);
+            case PREPARING -> observation.shareMib;
+            case BALANCING -> Math.max(0, observation.shareMib - startMib);
             // Regions grow, and a new PD leader learns their sizes only as they report.
-            case REMOVING, REPAIRING -> Math.max(totalMib, now.sizeMib);
+            case REMOVING, REPAIRING -> Math.max(totalMib, observation.sizeMib);
           };
       double moved =
           switch (action) {
-            case PREPARING -> now.sizeMib;
-            case BALANCING -> now.sizeMib - startMib;
-            case REMOVING, REPAIRING -> totalMib - now.sizeMib;
+            case PREPARING -> observation.sizeMib;
+            case BALANCING -> observation.sizeMib - startMib;
+            case REMOVING, REPAIRING -> totalMib - observation.sizeMib;
           };
       double done = Math.clamp(moved, 0, totalMib);
       if (samples.isEmpty() || nowNanos - samples.getLast().nanos >= SAMPLE_NANOS) {
         samples.addLast(new Sample(nowNanos, done));
-        if (samples.size() > SAMPLES_MAX) {
+        if (samples.size() > MAX_SAMPLES) {
           samples.removeFirst();
         }
       }
@@ -114,9 +114,9 @@ public final class StoreProgress {
       double seconds = (samples.getLast().nanos - first.nanos) / 1e9;
       double speed =
           seconds == 0 ? 0 : Math.max(0, samples.getLast().doneMib - first.doneMib) / seconds;
-      double left = totalMib - done;
+      double remaining = totalMib - done;
       return new Progress(
-          action, done / totalMib, speed, speed == 0 ? Double.MAX_VALUE : left / speed);
+          action, done / totalMib, speed, speed == 0 ? Double.MAX_VALUE : remaining / speed);
     }
   }
 
@@ -147,18 +147,18 @@ public final class StoreProgress {
   }
 
   void update(Collection<Observation> observations, long nowNanos) {
-    Map<Long, Progress> now = new TreeMap<>();
+    Map<Long, Progress> progressByStore = new TreeMap<>();
     for (Observation observation : observations) {
-      Track track = tracks.get(observation.storeId);
-      if (track == null || track.action != observation.action) {
-        track = new Track(observation);
-        tracks.put(observation.storeId, track);
+      Tracker tracker = trackers.get(observation.storeId);
+      if (tracker == null || tracker.action != observation.action) {
+        tracker = new Tracker(observation);
+        trackers.put(observation.storeId, tracker);
       }
-      now.put(observation.storeId, track.advance(observation, nowNanos));
+      progressByStore.put(observation.storeId, tracker.advance(observation, nowNanos));
     }
-    tracks.keySet().retainAll(now.keySet());
-    forecastShares.keySet().retainAll(now.keySet());
-    published = now;
+    trackers.keySet().retainAll(progressByStore.keySet());
+    forecastShares.keySet().retainAll(progressByStore.keySet());
+    published = progressByStore;
   }
 
   /** The progress of every store with an action in progress, by ID. */
@@ -173,16 +173,16 @@ public final class StoreProgress {
 
   /** The average progress of the stores with this action, or null if there are none. */
   public @Nullable Progress ofAction(String label) {
-    List<Progress> found =
-        published.values().stream().filter(one -> one.action.label.equals(label)).toList();
-    if (found.isEmpty()) {
+    List<Progress> matching =
+        published.values().stream().filter(progress -> progress.action.label.equals(label)).toList();
+    if (matching.isEmpty()) {
       return null;
     }
-    double left = found.stream().mapToDouble(Progress::leftSeconds).sum();
+    double remaining = matching.stream().mapToDouble(Progress::leftSeconds).sum();
     return new Progress(
-        found.getFirst().action,
-        found.stream().mapToDouble(Progress::done).sum() / found.size(),
-        found.stream().mapToDouble(Progress::mibPerSecond).sum() / found.size(),
-        Double.isInfinite(left) ? Double.MAX_VALUE : left / found.size());
+        matching.getFirst().action,
+        matching.stream().mapToDouble(Progress::done).sum() / matching.size(),
+        matching.stream().mapToDouble(Progress::mibPerSecond).sum() / matching.size(),
+        Double.isInfinite(remaining) ? Double.MAX_VALUE : remaining / matching.size());
   }
 }

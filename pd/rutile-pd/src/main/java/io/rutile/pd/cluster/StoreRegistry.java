@@ -46,7 +46,7 @@ public final class StoreRegistry {
   private static final long DEFAULT_LIMITS_ID = 0;
 
   /** How long tombstone stores stay listed. */
-  private static final long TOMBSTONE_NANOS = Duration.ofDays(30).toNanos();
+  private static final long TOMBSTONE_RETENTION_NANOS = Duration.ofDays(30).toNanos();
 
   private static final Set<String> ENGINES = Set.of("", "tikv", "tiflash", "tiflash_compute");
 
@@ -69,15 +69,15 @@ public final class StoreRegistry {
     long now = clock.monotonicNanos();
     for (KeyValue pair : meta.prefix(paths.storePrefix())) {
       Store store = Stored.parse(Store.parser(), pair);
-      long silent = Math.max(0, wallNanos - store.getLastHeartbeat());
-      StoreInfo info = StoreInfo.of(store, now - silent, now);
+      long silentNanos = Math.max(0, wallNanos - store.getLastHeartbeat());
+      StoreInfo info = StoreInfo.of(store, now - silentNanos, now);
       loop.load(info.withSettings(storedSettings(store.getId())));
     }
   }
 
   private StoreSettings storedSettings(long storeId) {
     StoreSettings settings = StoreSettings.DEFAULT;
-    double[] weights = pair(meta.text(paths.storeWeight(storeId)));
+    double[] weights = parseWeights(meta.text(paths.storeWeight(storeId)));
     if (weights.length == 2) {
       settings = settings.withWeights(weights[0], weights[1]);
     }
@@ -88,7 +88,7 @@ public final class StoreRegistry {
     return limits == null ? settings : settings.withStoredLimits(limits);
   }
 
-  private static double[] pair(@Nullable String stored) {
+  private static double[] parseWeights(@Nullable String stored) {
     return stored == null
         ? new double[0]
         : Arrays.stream(stored.split(" ")).mapToDouble(Double::parseDouble).toArray();
@@ -111,7 +111,7 @@ public final class StoreRegistry {
       checkState(store, known);
       checkVersion(store, image);
       if (known == null) {
-        checkProgram(store, image);
+        checkCompatibility(store, image);
       }
       checkAddress(store, image);
       Store merged = merge(store, known == null ? null : known.meta(), replaceLabels, image);
@@ -141,9 +141,9 @@ public final class StoreRegistry {
     lock.lock();
     try {
       StoreInfo known = loop.image().store(copy.getId());
-      boolean gone = copy.getState() == StoreState.Tombstone || copy.getPhysicallyDestroyed();
+      boolean permanentlyRemoved = copy.getState() == StoreState.Tombstone || copy.getPhysicallyDestroyed();
       if (known == null) {
-        if (!gone) {
+        if (!permanentlyRemoved) {
           checkAddress(copy, loop.image());
         }
         persist(copy);
@@ -152,7 +152,7 @@ public final class StoreRegistry {
             new ClusterCommand.StorePut(
                 StoreInfo.of(copy, now, now).withSettings(storedSettings(copy.getId()))));
         awaitLoop();
-      } else if (gone && !known.isRemoved()) {
+      } else if (permanentlyRemoved && !known.isRemoved()) {
         changeState(
             copy.getId(), copy.getState(), copy.getNodeState(), copy.getPhysicallyDestroyed());
       } else if (copy.getStartTimestamp() > known.meta().getStartTimestamp()) {
@@ -200,12 +200,12 @@ public final class StoreRegistry {
   }
 
   /** A new store must be able to exchange regions with the existing stores. */
-  private static void checkProgram(Store store, ClusterImage image) {
+  private static void checkCompatibility(Store store, ClusterImage image) {
     ClusterStore joining = describe(store);
     for (StoreInfo other : image.liveStores()) {
       MixedCluster.refusal(joining, describe(other.meta()))
-          .ifPresent(why -> {
-            throw ClusterException.unknown("store " + store.getId() + " cannot join: " + why);
+          .ifPresent(reason -> {
+            throw ClusterException.unknown("store " + store.getId() + " cannot join: " + reason);
           });
     }
   }
@@ -277,12 +277,12 @@ public final class StoreRegistry {
   }
 
   private Store merge(
-      Store given, @Nullable Store known, boolean replaceLabels, ClusterImage image) {
-    Store.Builder merged = given.toBuilder();
+      Store requested, @Nullable Store known, boolean replaceLabels, ClusterImage image) {
+    Store.Builder merged = requested.toBuilder();
     if (known == null) {
-      boolean small = image.regions().size() < PREPARING_REGION_COUNT;
+      boolean isSmallCluster = image.regions().size() < PREPARING_REGION_COUNT;
       merged.setState(StoreState.Up);
-      merged.setNodeState(small ? NodeState.Serving : NodeState.Preparing);
+      merged.setNodeState(isSmallCluster ? NodeState.Serving : NodeState.Preparing);
       merged.setLastHeartbeat(clock.wallMillis() * 1_000_000L);
       return merged.build();
     }
@@ -292,17 +292,17 @@ public final class StoreRegistry {
         .setPhysicallyDestroyed(known.getPhysicallyDestroyed())
         .setLastHeartbeat(known.getLastHeartbeat());
     if (!replaceLabels) {
-      merged.clearLabels().addAllLabels(mergeLabels(known, given));
+      merged.clearLabels().addAllLabels(mergeLabels(known, requested));
     }
     return merged.build();
   }
 
-  private static List<StoreLabel> mergeLabels(Store known, Store given) {
+  private static List<StoreLabel> mergeLabels(Store known, Store requested) {
     Map<String, StoreLabel> byKey = new LinkedHashMap<>();
     for (StoreLabel label : known.getLabelsList()) {
       byKey.put(label.getKey().toLowerCase(Locale.ROOT), label);
     }
-    for (StoreLabel label : given.getLabelsList()) {
+    for (StoreLabel label : requested.getLabelsList()) {
       byKey.put(label.getKey().toLowerCase(Locale.ROOT), label);
     }
     List<StoreLabel> merged = new ArrayList<>(byKey.values());
@@ -331,11 +331,11 @@ public final class StoreRegistry {
 
   /** Replaces a store's labels, or merges into them. */
   public void setLabels(long storeId, List<StoreLabel> labels, boolean replace) {
-    StoreInfo store = existing(storeId);
+    StoreInfo store = requireStore(storeId);
     put(store.meta().toBuilder().clearLabels().addAllLabels(labels).build(), replace);
   }
 
-  private StoreInfo existing(long storeId) {
+  private StoreInfo requireStore(long storeId) {
     StoreInfo store = loop.image().store(storeId);
     if (store == null) {
       throw notFound(storeId);
@@ -354,7 +354,7 @@ public final class StoreRegistry {
     }
     lock.lock();
     try {
-      existing(storeId);
+      requireStore(storeId);
       meta.put(paths.storeWeight(storeId), leader + " " + region);
       loop.offer(
           new ClusterCommand.StoreUpdate(
@@ -369,8 +369,8 @@ public final class StoreRegistry {
   public void setLimits(long storeId, UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
-      StoreSettings changed = change.apply(existing(storeId).settings());
-      storeLimits(storeId, changed);
+      StoreSettings changed = change.apply(requireStore(storeId).settings());
+      persistLimits(storeId, changed);
       loop.offer(new ClusterCommand.StoreUpdate(storeId, info -> info.withSettings(changed)));
       awaitLoop();
     } finally {
@@ -382,7 +382,7 @@ public final class StoreRegistry {
   public void setAllLimits(UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
-      storeLimits(DEFAULT_LIMITS_ID, change.apply(storedSettings(DEFAULT_LIMITS_ID)));
+      persistLimits(DEFAULT_LIMITS_ID, change.apply(storedSettings(DEFAULT_LIMITS_ID)));
       for (StoreInfo store : loop.image().liveStores()) {
         setLimits(store.id(), change);
       }
@@ -391,7 +391,7 @@ public final class StoreRegistry {
     }
   }
 
-  private void storeLimits(long storeId, StoreSettings settings) {
+  private void persistLimits(long storeId, StoreSettings settings) {
     for (Double limit : Arrays.asList(settings.limit(true), settings.limit(false))) {
       if (limit != null && !(limit > 0)) {
         throw ClusterException.unknown("store limit must be positive");
@@ -403,7 +403,7 @@ public final class StoreRegistry {
   /** Persists a state transition. The caller must have checked that it is legal. */
   private void changeState(long storeId, StoreState state, NodeState node, boolean destroyed) {
     update(
-        existing(storeId).meta().toBuilder()
+        requireStore(storeId).meta().toBuilder()
             .setState(state)
             .setNodeState(node)
             .setPhysicallyDestroyed(destroyed)
@@ -420,7 +420,7 @@ public final class StoreRegistry {
   public void remove(long storeId, boolean physicallyDestroyed) {
     lock.lock();
     try {
-      StoreInfo store = existing(storeId);
+      StoreInfo store = requireStore(storeId);
       if (store.isRemoved()) {
         throw new ClusterException(
             ErrorType.STORE_TOMBSTONE, Texts.format("store %d has been removed", storeId));
@@ -429,7 +429,7 @@ public final class StoreRegistry {
         return;
       }
       if (store.meta().getPhysicallyDestroyed()) {
-        throw destroyed(storeId);
+        throw destroyedError(storeId);
       }
       if (!physicallyDestroyed) {
         checkEnoughStoresRemain(store);
@@ -450,7 +450,7 @@ public final class StoreRegistry {
     }
   }
 
-  private static ClusterException destroyed(long storeId) {
+  private static ClusterException destroyedError(long storeId) {
     return ClusterException.unknown(
         Texts.format("store %d has been physically destroyed", storeId));
   }
@@ -461,7 +461,7 @@ public final class StoreRegistry {
         image.liveStores().stream()
             .filter(store -> store.isUp() && store.id() != leaving.id() && !store.isTiFlash())
             .count();
-    if (remaining < image.config().replication().maxReplicas() && !image.isEmptied(leaving)) {
+    if (remaining < image.config().replication().maxReplicas() && !image.isDrained(leaving)) {
       throw ClusterException.unknown(
           Texts.format(
               "can not remove store %d since the number of up stores would be %d while need %d."
@@ -473,13 +473,13 @@ public final class StoreRegistry {
   public void cancelRemoval(long storeId) {
     lock.lock();
     try {
-      StoreInfo store = existing(storeId);
+      StoreInfo store = requireStore(storeId);
       if (store.isRemoved()) {
         throw new ClusterException(
             ErrorType.STORE_TOMBSTONE, Texts.format("store %d has been removed", storeId));
       }
       if (store.meta().getPhysicallyDestroyed()) {
-        throw destroyed(storeId);
+        throw destroyedError(storeId);
       }
       changeState(storeId, StoreState.Up, NodeState.Serving, false);
     } finally {
@@ -492,12 +492,12 @@ public final class StoreRegistry {
    * and moves prepared stores to Serving.
    */
   public void advanceStates() {
-    forgetTombstones(TOMBSTONE_NANOS);
+    deleteTombstones(TOMBSTONE_RETENTION_NANOS);
     lock.lock();
     try {
       ClusterImage image = loop.image();
       for (StoreInfo store : image.liveStores()) {
-        if (store.isRemoving() && image.isEmptied(store)) {
+        if (store.isRemoving() && image.isDrained(store)) {
           changeState(
               store.id(),
               StoreState.Tombstone,
@@ -535,14 +535,14 @@ public final class StoreRegistry {
   }
 
   /** Deletes the records of tombstone stores, and returns how many. */
-  public int forgetTombstones() {
-    return forgetTombstones(0);
+  public int deleteTombstones() {
+    return deleteTombstones(0);
   }
 
-  private int forgetTombstones(long silentNanos) {
+  private int deleteTombstones(long silentNanos) {
     lock.lock();
     try {
-      int forgotten = 0;
+      int deleted = 0;
       ClusterImage image = loop.image();
       for (StoreInfo store : image.storeList()) {
         if (store.isRemoved()
@@ -551,14 +551,14 @@ public final class StoreRegistry {
           meta.delete(paths.storeWeight(store.id()));
           meta.delete(paths.storeLimit(store.id()));
           meta.delete(paths.store(store.id()));
-          loop.offer(new ClusterCommand.StoreForget(store.id()));
-          forgotten++;
+          loop.offer(new ClusterCommand.StoreDrop(store.id()));
+          deleted++;
         }
       }
-      if (forgotten > 0) {
+      if (deleted > 0) {
         awaitLoop();
       }
-      return forgotten;
+      return deleted;
     } finally {
       lock.unlock();
     }

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * that have no effect here are silently ignored, over HTTP as in the file. Stateless.
  */
 final class ConfigItems {
-  private static final String WITHOUT_EFFECT = "keys-without-effect.txt";
+  private static final String IGNORED_KEYS_RESOURCE = "keys-without-effect.txt";
   private static final ConfigMapper<PdConfig> MAPPER =
       new ConfigMapper<>(PdConfig.class, OtherKeys.NONE);
   private static final Set<String> KEYS =
@@ -26,14 +26,14 @@ final class ConfigItems {
   private ConfigItems() {}
 
   /** The keys of TiKV's PD that have no effect in Rutile. */
-  static OtherKeys withoutEffect() {
-    InputStream list = ConfigItems.class.getResourceAsStream(WITHOUT_EFFECT);
+  static OtherKeys ignoredKeys() {
+    InputStream list = ConfigItems.class.getResourceAsStream(IGNORED_KEYS_RESOURCE);
     return OtherKeys.read(Objects.requireNonNull(list));
   }
 
   /** Holds the ignored keys, so that they are loaded lazily on the first change. */
-  private static final class Known {
-    private static final OtherKeys OTHERS = withoutEffect();
+  private static final class IgnoredKeys {
+    private static final OtherKeys INSTANCE = ignoredKeys();
   }
 
   /** The configuration with some items changed; see {@link PdConfig#with}. */
@@ -56,14 +56,14 @@ final class ConfigItems {
     return items;
   }
 
-  private static void resolve(String name, Object value, Map<String, String> into) {
+  private static void resolve(String name, Object value, Map<String, String> result) {
     if (value instanceof Map<?, ?> section) {
-      section.forEach((item, inner) -> resolve(name + "." + item, inner, into));
+      section.forEach((item, inner) -> resolve(name + "." + item, inner, result));
       return;
     }
-    String key = isKnown(name) ? name : owner(name) + "." + name;
+    String key = isKnown(name) ? name : findSection(name) + "." + name;
     if (KEYS.contains(key)) {
-      into.put(key, text(value));
+      result.put(key, text(value));
     }
   }
 
@@ -71,26 +71,26 @@ final class ConfigItems {
    * Collects a section's scalar values by fully qualified key. Skips lists, and maps that are not
    * sections.
    */
-  static void flatten(String section, Map<?, ?> items, Map<String, Object> into) {
+  static void flatten(String section, Map<?, ?> items, Map<String, Object> result) {
     items.forEach((item, value) -> {
       String key = section + "." + item;
       if (value instanceof Map<?, ?> inner) {
         if (KEYS.stream().anyMatch(known -> known.startsWith(key + "."))) {
-          flatten(key, inner, into);
+          flatten(key, inner, result);
         }
       } else if (value != null && !(value instanceof List<?>)) {
-        into.put(key, value);
+        result.put(key, value);
       }
     });
   }
 
   private static boolean isKnown(String key) {
-    OtherKeys.Entry entry = KEYS.contains(key) ? null : Known.OTHERS.find(key);
+    OtherKeys.Entry entry = KEYS.contains(key) ? null : IgnoredKeys.INSTANCE.find(key);
     return KEYS.contains(key) || entry != null && !entry.renamed();
   }
 
   /** Finds the section of an unqualified item. */
-  private static String owner(String item) {
+  private static String findSection(String item) {
     return KEYS.stream()
         .filter(key -> key.contains("."))
         .map(key -> key.substring(0, key.indexOf('.')))

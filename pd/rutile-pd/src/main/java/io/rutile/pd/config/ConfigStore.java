@@ -43,7 +43,7 @@ public final class ConfigStore {
     this.meta = meta;
     this.paths = paths;
     this.gcOnAtStart = initial.gc().isOn();
-    this.current = merged(initial);
+    this.current = loadMerged(initial);
     this.temporary = TemporaryConfig.parse(meta.get(paths.temporaryConfig()));
   }
 
@@ -51,7 +51,7 @@ public final class ConfigStore {
    * Serializes the settings. Omits the {@code gc} section if it is unused, because a member of an
    * earlier release cannot become leader if the stored settings have an unknown section.
    */
-  private byte[] stored(PdConfig config) {
+  private byte[] serialize(PdConfig config) {
     Map<String, Object> sections = new LinkedHashMap<>(config.toMap());
     if (!config.gc().isOn() && !gcOnAtStart) {
       sections.remove("gc");
@@ -59,7 +59,7 @@ public final class ConfigStore {
     return JSON.writeValueAsBytes(sections);
   }
 
-  private PdConfig merged(PdConfig initial) {
+  private PdConfig loadMerged(PdConfig initial) {
     byte[] stored = meta.get(paths.config());
     if (stored == null) {
       return initial;
@@ -75,32 +75,32 @@ public final class ConfigStore {
    * Selects the items of a section imported from another PD that are valid here. Some are valid
    * only in combination, so rejected items are retried until no more are accepted.
    *
-   * @param left receives a warning for each rejected item
+   * @param warnings receives a warning for each rejected item
    */
-  public static Map<String, Object> usable(
-      PdConfig initial, String section, Map<?, ?> items, Consumer<String> left) {
-    Map<String, Object> open = new LinkedHashMap<>();
-    ConfigItems.flatten(section, items, open);
-    Map<String, Object> usable = new LinkedHashMap<>();
+  public static Map<String, Object> selectValidItems(
+      PdConfig initial, String section, Map<?, ?> items, Consumer<String> warnings) {
+    Map<String, Object> pending = new LinkedHashMap<>();
+    ConfigItems.flatten(section, items, pending);
+    Map<String, Object> accepted = new LinkedHashMap<>();
     boolean progress = true;
     while (progress) {
       progress =
-          open.entrySet()
-              .removeIf(item -> fits(initial, usable, Map.of(item.getKey(), item.getValue())));
+          pending.entrySet()
+              .removeIf(item -> tryAccept(initial, accepted, Map.of(item.getKey(), item.getValue())));
     }
-    open.forEach((item, value) ->
-        left.accept("the setting " + item + " = " + value + " has no effect in Rutile"));
-    return usable;
+    pending.forEach((item, value) ->
+        warnings.accept("the setting " + item + " = " + value + " has no effect in Rutile"));
+    return accepted;
   }
 
-  private static boolean fits(
-      PdConfig initial, Map<String, Object> usable, Map<String, Object> change) {
-    Map<String, Object> together = new LinkedHashMap<>(usable);
-    together.putAll(change);
+  private static boolean tryAccept(
+      PdConfig initial, Map<String, Object> accepted, Map<String, Object> change) {
+    Map<String, Object> combined = new LinkedHashMap<>(accepted);
+    combined.putAll(change);
     try {
-      initial.with(together);
+      initial.with(combined);
       if (!ConfigItems.resolve(change).isEmpty()) {
-        usable.putAll(change);
+        accepted.putAll(change);
       }
       return true;
     } catch (ConfigException e) {
@@ -114,15 +114,15 @@ public final class ConfigStore {
   }
 
   /** The effective settings, including temporary overrides. Thread-safe. */
-  public PdConfig inForce() {
-    return temporary.over(current);
+  public PdConfig effective() {
+    return temporary.applyTo(current);
   }
 
   /**
    * Sets a check that receives the old and new settings, and throws to reject the change. It runs
    * on the changing thread, before the change is persisted.
    */
-  public void guard(BiConsumer<PdConfig, PdConfig> check) {
+  public void setGuard(BiConsumer<PdConfig, PdConfig> check) {
     this.guard = check;
   }
 
@@ -140,12 +140,12 @@ public final class ConfigStore {
   public void change(Map<String, ?> changes) {
     lock.lock();
     try {
-      ConfigItems.resolve(changes).keySet().forEach(temporary::checkFree);
+      ConfigItems.resolve(changes).keySet().forEach(temporary::checkNotOverridden);
       PdConfig changed = current.with(changes);
       guard.accept(current, changed);
-      meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.config(), stored(changed));
+      meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.config(), serialize(changed));
       current = changed;
-      listener.accept(inForce());
+      listener.accept(effective());
     } finally {
       lock.unlock();
     }
@@ -158,7 +158,7 @@ public final class ConfigStore {
       PdConfig changed = source.apply(current);
       if (!changed.equals(current)) {
         current = changed;
-        listener.accept(inForce());
+        listener.accept(effective());
       }
     } finally {
       lock.unlock();
@@ -171,7 +171,7 @@ public final class ConfigStore {
    * @param seconds the TTL; 0 removes the overrides
    * @throws ConfigException if an item is invalid or does not support a TTL
    */
-  public void changeFor(Map<String, ?> changes, long seconds) {
+  public void changeWithTtl(Map<String, ?> changes, long seconds) {
     lock.lock();
     try {
       setTemporary(
@@ -187,9 +187,9 @@ public final class ConfigStore {
   public void expire() {
     lock.lock();
     try {
-      TemporaryConfig left = temporary.at(clock.wallMillis());
-      if (left != temporary) {
-        setTemporary(left);
+      TemporaryConfig unexpired = temporary.withoutExpired(clock.wallMillis());
+      if (unexpired != temporary) {
+        setTemporary(unexpired);
       }
     } finally {
       lock.unlock();
@@ -197,9 +197,9 @@ public final class ConfigStore {
   }
 
   private void setTemporary(TemporaryConfig changed) {
-    changed.over(current);
+    changed.applyTo(current);
     meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.temporaryConfig(), changed.toJson());
     temporary = changed;
-    listener.accept(inForce());
+    listener.accept(effective());
   }
 }

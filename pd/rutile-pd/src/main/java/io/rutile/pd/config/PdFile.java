@@ -153,7 +153,7 @@ public record PdFile(
   }
 
   public static ConfigMapper<PdFile> mapper() {
-    return new ConfigMapper<>(PdFile.class, ConfigItems.withoutEffect());
+    return new ConfigMapper<>(PdFile.class, ConfigItems.ignoredKeys());
   }
 
   /**

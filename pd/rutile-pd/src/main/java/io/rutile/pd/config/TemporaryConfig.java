@@ -61,7 +61,7 @@ record TemporaryConfig(Map<String, Item> items) {
   }
 
   /** Applies the overrides to the persisted settings. */
-  PdConfig over(PdConfig stored) {
+  PdConfig applyTo(PdConfig stored) {
     Map<String, String> values = new LinkedHashMap<>();
     items.forEach((key, item) -> values.put(SECTION + key, item.value));
     return stored.with(values);
@@ -95,16 +95,16 @@ record TemporaryConfig(Map<String, Item> items) {
   }
 
   /** Returns a copy without the expired overrides. */
-  TemporaryConfig at(long wallMillis) {
-    Map<String, Item> left = new LinkedHashMap<>(items);
-    left.values().removeIf(item -> item.untilMillis <= wallMillis);
-    return left.size() == items.size() ? this : new TemporaryConfig(left);
+  TemporaryConfig withoutExpired(long wallMillis) {
+    Map<String, Item> unexpired = new LinkedHashMap<>(items);
+    unexpired.values().removeIf(item -> item.untilMillis <= wallMillis);
+    return unexpired.size() == items.size() ? this : new TemporaryConfig(unexpired);
   }
 
   /**
    * @throws ConfigException if the item is overridden, which would hide a change to it
    */
-  void checkFree(String key) {
+  void checkNotOverridden(String key) {
     if (key.startsWith(SECTION) && items.containsKey(key.substring(SECTION.length()))) {
       throw new ConfigException("need to clean up TTL first for " + key);
     }

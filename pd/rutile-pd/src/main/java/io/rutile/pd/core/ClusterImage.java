@@ -46,7 +46,7 @@ public record ClusterImage(
    * that is not enough, because a new PD leader's map starts empty. The store must also have
    * reported zero regions, or be disconnected while the map is complete.
    */
-  public boolean isEmptied(StoreInfo store) {
+  public boolean isDrained(StoreInfo store) {
     if (regions.onStore(store.id()).regionCount() > 0) {
       return false;
     }
@@ -58,7 +58,7 @@ public record ClusterImage(
    * Whether the peer is neither {@linkplain #isLost lost} nor pending. The store's state matters
    * because a leader takes minutes to report a down peer, and a new leader restarts that timer.
    */
-  public boolean works(RegionInfo region, Peer peer) {
+  public boolean isHealthy(RegionInfo region, Peer peer) {
     return !isLost(region, peer) && !region.isPending(peer.getId());
   }
 
@@ -88,9 +88,9 @@ public record ClusterImage(
   }
 
   /** Whether the peer's store has reported it as corrupt. */
-  public boolean isDamaged(RegionInfo region, Peer peer) {
+  public boolean isCorrupt(RegionInfo region, Peer peer) {
     StoreInfo store = store(peer.getStoreId());
-    return store != null && store.damagedRegions().contains(region.id());
+    return store != null && store.corruptRegions().contains(region.id());
   }
 
   /** The region's voters that are not corrupt, on stores with that label. */
@@ -98,7 +98,7 @@ public record ClusterImage(
     List<Peer> found = new ArrayList<>();
     for (Peer voter : region.voters()) {
       StoreInfo store = store(voter.getStoreId());
-      if (store != null && store.label(labelKey).equals(value) && !isDamaged(region, voter)) {
+      if (store != null && store.label(labelKey).equals(value) && !isCorrupt(region, voter)) {
         found.add(voter);
       }
     }
@@ -121,7 +121,7 @@ public record ClusterImage(
     return new ClusterImage(changed, stores, regions, nowNanos);
   }
 
-  public ClusterImage at(long nanos) {
+  public ClusterImage withTime(long nanos) {
     return new ClusterImage(config, stores, regions, nanos);
   }
 }

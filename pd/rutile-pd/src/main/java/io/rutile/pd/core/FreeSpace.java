@@ -9,7 +9,7 @@ public final class FreeSpace {
   static final FreeSpace UNKNOWN = new FreeSpace(new long[0]);
 
   /** Ten minutes of reports at their usual interval. */
-  private static final int REPORTS_MAX = 60;
+  private static final int MAX_REPORTS = 60;
 
   /** The reported free space in bytes, oldest first. */
   private final long[] reports;
@@ -22,7 +22,7 @@ public final class FreeSpace {
   }
 
   FreeSpace with(long bytes) {
-    int kept = Math.min(reports.length, REPORTS_MAX - 1);
+    int kept = Math.min(reports.length, MAX_REPORTS - 1);
     long[] extended = new long[kept + 1];
     System.arraycopy(reports, reports.length - kept, extended, 0, kept);
     extended[kept] = bytes;

@@ -69,22 +69,22 @@ public final class RegionFile implements RegionStorage {
   private void recover() throws IOException {
     byte[] content = Files.readAllBytes(file);
     ByteBuffer in = ByteBuffer.wrap(content);
-    int valid = 0;
+    int validBytes = 0;
     try {
       while (in.remaining() >= HEADER_BYTES) {
         readRecord(in);
-        valid = in.position();
+        validBytes = in.position();
       }
     } catch (CorruptionException e) {
       LOG.atWarn()
           .addKeyValue("path", file)
-          .addKeyValue("offset", valid)
+          .addKeyValue("offset", validBytes)
           .addKeyValue("error", e.getMessage())
           .log("region metadata file is corrupt; truncating it, heartbeats will restore the rest");
     }
-    channel.truncate(valid);
-    channel.position(valid);
-    fileBytes = valid;
+    channel.truncate(validBytes);
+    channel.position(validBytes);
+    fileBytes = validBytes;
   }
 
   private void readRecord(ByteBuffer in) {
@@ -100,13 +100,13 @@ public final class RegionFile implements RegionStorage {
       throw new CorruptionException("PD:region:ErrRegionFile", "checksum mismatch");
     }
     try {
-      remember(id, body.length == 0 ? null : Region.parseFrom(body), length);
+      updateLiveRegions(id, body.length == 0 ? null : Region.parseFrom(body), length);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException("PD:region:ErrRegionFile", "invalid region record", e);
     }
   }
 
-  private void remember(long id, @Nullable Region region, int bodyBytes) {
+  private void updateLiveRegions(long id, @Nullable Region region, int bodyBytes) {
     Region old = region == null ? live.remove(id) : live.put(id, region);
     if (old != null) {
       liveBytes -= HEADER_BYTES + old.getSerializedSize();
@@ -133,13 +133,13 @@ public final class RegionFile implements RegionStorage {
   public void save(Region region) {
     byte[] body = region.toByteArray();
     append(region.getId(), body);
-    remember(region.getId(), region, body.length);
+    updateLiveRegions(region.getId(), region, body.length);
   }
 
   @Override
   public void delete(long regionId) {
     append(regionId, new byte[0]);
-    remember(regionId, null, 0);
+    updateLiveRegions(regionId, null, 0);
   }
 
   private void append(long id, byte[] body) {
@@ -148,15 +148,15 @@ public final class RegionFile implements RegionStorage {
       writeBuffer();
     }
     if (total > buffer.capacity()) {
-      write(record(ByteBuffer.allocate(total), id, body).flip());
+      write(encodeRecord(ByteBuffer.allocate(total), id, body).flip());
     } else {
-      record(buffer, id, body);
+      encodeRecord(buffer, id, body);
     }
     fileBytes += total;
   }
 
-  private static ByteBuffer record(ByteBuffer into, long id, byte[] body) {
-    return into.putInt(body.length).putInt(checksum(id, body)).putLong(id).put(body);
+  private static ByteBuffer encodeRecord(ByteBuffer out, long id, byte[] body) {
+    return out.putInt(body.length).putInt(checksum(id, body)).putLong(id).put(body);
   }
 
   @Override

@@ -49,7 +49,7 @@ public record RegionImage(
           (overlaps || !region.endsAfter(region.startKey()) ? overlapping : disjoint).add(region);
         });
     RegionTree tree = RegionTree.ofSorted(disjoint);
-    disjoint.sort((one, other) -> Long.compareUnsigned(one.id(), other.id()));
+    disjoint.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
     RegionImage image =
         new RegionImage(
             tree,
@@ -58,29 +58,29 @@ public record RegionImage(
             0,
             SupersededRegions.NONE);
     for (RegionInfo region : overlapping) {
-      if (image.staleness(region) == null) {
+      if (image.staleReason(region) == null) {
         image = image.put(region);
       }
     }
     return image;
   }
 
-  private static LongTree<StoreRegions> indexByStore(List<RegionInfo> inIdOrder) {
-    Map<Long, StoreRegions.Inherited> stores = new HashMap<>();
+  private static LongTree<StoreRegions> indexByStore(List<RegionInfo> regionsById) {
+    Map<Long, StoreRegions.InheritedBuilder> stores = new HashMap<>();
     Set<Long> seen = new HashSet<>();
-    for (RegionInfo region : inIdOrder) {
+    for (RegionInfo region : regionsById) {
       Long id = region.id();
       seen.clear();
       for (Peer peer : region.peers()) {
         if (seen.add(peer.getStoreId())) {
           stores
-              .computeIfAbsent(peer.getStoreId(), _ -> new StoreRegions.Inherited())
+              .computeIfAbsent(peer.getStoreId(), _ -> new StoreRegions.InheritedBuilder())
               .add(id, peer);
         }
       }
     }
     LongTree<StoreRegions> index = LongTree.empty();
-    for (Map.Entry<Long, StoreRegions.Inherited> store : stores.entrySet()) {
+    for (Map.Entry<Long, StoreRegions.InheritedBuilder> store : stores.entrySet()) {
       index = index.put(store.getKey(), store.getValue().build());
     }
     return index;
@@ -119,8 +119,8 @@ public record RegionImage(
   }
 
   public StoreRegions onStore(long storeId) {
-    StoreRegions held = byStore.get(storeId);
-    return held == null ? StoreRegions.NONE : held;
+    StoreRegions storeRegions = byStore.get(storeId);
+    return storeRegions == null ? StoreRegions.NONE : storeRegions;
   }
 
   /**
@@ -128,9 +128,9 @@ public record RegionImage(
    * unknown or only loaded from disk may be on any store.
    */
   public boolean isComplete() {
-    int[] led = {0};
-    byStore.forEach((storeId, held) -> led[0] += held.leaderCount());
-    return led[0] >= size() && tree.firstHole(Bytes.EMPTY, Bytes.EMPTY) == null;
+    int[] leaderCount = {0};
+    byStore.forEach((storeId, storeRegions) -> leaderCount[0] += storeRegions.leaderCount());
+    return leaderCount[0] >= size() && tree.firstHole(Bytes.EMPTY, Bytes.EMPTY) == null;
   }
 
   /** Average approximate size in MiB; 0 without regions. */
@@ -145,16 +145,16 @@ public record RegionImage(
    * <p>A heartbeat is compared only with other heartbeats. An inherited region may look newer than
    * it is, because unsafe recovery can move epochs back.
    */
-  public @Nullable String staleness(RegionInfo report) {
+  public @Nullable String staleReason(RegionInfo report) {
     RegionInfo known = byId.get(report.id());
     if (known == null || !known.hasSameRange(report)) {
       for (RegionInfo other : tree.overlaps(report.startKey(), report.endKey())) {
-        if (canRefute(other, report) && report.epoch().getVersion() < other.epoch().getVersion()) {
+        if (canSupersede(other, report) && report.epoch().getVersion() < other.epoch().getVersion()) {
           return "region is stale: " + report + ", overlaps " + other;
         }
       }
     }
-    if (known == null || !canRefute(known, report)) {
+    if (known == null || !canSupersede(known, report)) {
       return null;
     }
     if (report.term() < known.term()
@@ -165,7 +165,7 @@ public record RegionImage(
     return null;
   }
 
-  private static boolean canRefute(RegionInfo known, RegionInfo report) {
+  private static boolean canSupersede(RegionInfo known, RegionInfo report) {
     return known.isReported() || !report.isReported();
   }
 
@@ -228,30 +228,30 @@ public record RegionImage(
 
   /** Drops the superseded regions that {@code earlier} already held, leaving holes. */
   public RegionImage expireSuperseded(SupersededRegions earlier) {
-    SupersededRegions left = superseded.without(earlier);
-    return left == superseded ? this : new RegionImage(tree, byId, byStore, totalSizeMib, left);
+    SupersededRegions remaining = superseded.without(earlier);
+    return remaining == superseded ? this : new RegionImage(tree, byId, byStore, totalSizeMib, remaining);
   }
 
   private static LongTree<StoreRegions> reindexed(
-      LongTree<StoreRegions> byStore, @Nullable RegionInfo old, @Nullable RegionInfo now) {
+      LongTree<StoreRegions> byStore, @Nullable RegionInfo old, @Nullable RegionInfo updated) {
     Set<Long> touched = new LinkedHashSet<>();
     collectStores(old, touched);
-    collectStores(now, touched);
+    collectStores(updated, touched);
     LongTree<StoreRegions> changed = byStore;
     for (long storeId : touched) {
-      StoreRegions.Share before = old == null ? null : StoreRegions.Share.of(old, storeId);
-      StoreRegions.Share after = now == null ? null : StoreRegions.Share.of(now, storeId);
+      StoreRegions.PeerRoles before = old == null ? null : StoreRegions.PeerRoles.of(old, storeId);
+      StoreRegions.PeerRoles after = updated == null ? null : StoreRegions.PeerRoles.of(updated, storeId);
       long oldSize = old == null ? 0 : old.sizeMib();
-      long newSize = now == null ? 0 : now.sizeMib();
+      long newSize = updated == null ? 0 : updated.sizeMib();
       if (oldSize == newSize && before != null && before.equals(after)) {
         continue;
       }
-      StoreRegions held = changed.get(storeId);
-      long regionId = now == null ? Objects.requireNonNull(old).id() : now.id();
+      StoreRegions storeRegions = changed.get(storeId);
+      long regionId = updated == null ? Objects.requireNonNull(old).id() : updated.id();
       changed =
           changed.put(
               storeId,
-              (held == null ? StoreRegions.NONE : held)
+              (storeRegions == null ? StoreRegions.NONE : storeRegions)
                   .change(regionId, before, oldSize, after, newSize));
     }
     return changed;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A store's registered metadata and last heartbeat. Immutable.
  *
- * @param damagedRegions the regions whose replicas it reported as corrupt
+ * @param corruptRegions the regions whose replicas it reported as corrupt
  * @param constraints null for a store that does not report them, such as TiKV
  * @param freeSpace the store's recent reports of free space
  * @param lastHeartbeatNanos monotonic time of the last heartbeat; derived from the persisted
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public record StoreInfo(
     Store meta,
     StoreStats stats,
-    Set<Long> damagedRegions,
+    Set<Long> corruptRegions,
     @Nullable StoreConstraints constraints,
     FreeSpace freeSpace,
     long lastHeartbeatNanos,
@@ -41,8 +41,8 @@ public record StoreInfo(
   /** The slow score at or above which a store counts as slow. */
   public static final long SLOW_SCORE = 80;
 
-  private static final int STATS_BYTES_MAX = 16 << 10;
-  private static final int FEW_REGIONS = 100;
+  private static final int MAX_STATS_BYTES = 16 << 10;
+  private static final int EXEMPT_REGION_COUNT = 100;
   private static final long EXEMPT_FREE_BYTES = 8L << 30;
 
   public static StoreInfo of(Store meta, long lastHeartbeatNanos, long nowNanos) {
@@ -147,8 +147,8 @@ public record StoreInfo(
    * is exempt, however full other programs have made its disk. Otherwise a small cluster on such
    * disks would never get beyond one replica.
    */
-  public boolean isLowSpace(double lowSpaceRatio, StoreRegions held) {
-    boolean exempt = held.regionCount() < FEW_REGIONS && stats.getAvailable() > EXEMPT_FREE_BYTES;
+  public boolean isLowSpace(double lowSpaceRatio, StoreRegions regions) {
+    boolean exempt = regions.regionCount() < EXEMPT_REGION_COUNT && stats.getAvailable() > EXEMPT_FREE_BYTES;
     return !exempt && stats.getCapacity() > 0 && availableRatio() < 1 - lowSpaceRatio;
   }
 
@@ -168,7 +168,7 @@ public record StoreInfo(
     return new StoreInfo(
         changed,
         stats,
-        damagedRegions,
+        corruptRegions,
         constraints,
         freeSpace,
         lastHeartbeatNanos,
@@ -179,7 +179,7 @@ public record StoreInfo(
   public StoreInfo withHeartbeat(StoreStats reported, long wallNanos, long nowNanos) {
     return new StoreInfo(
         meta.toBuilder().setLastHeartbeat(wallNanos).build(),
-        retained(reported),
+        trimStats(reported),
         Set.copyOf(reported.getDamagedRegionsIdList()),
         constraintsOf(reported),
         freeSpace.with(reported.getAvailable()),
@@ -198,9 +198,9 @@ public record StoreInfo(
    * The statistics to keep. PD does not use the per-thread and per-operation statistics itself, so
    * it drops them if they are too large.
    */
-  private static StoreStats retained(StoreStats reported) {
+  private static StoreStats trimStats(StoreStats reported) {
     StoreStats stats = reported.toBuilder().clearPeerStats().build();
-    if (stats.getSerializedSize() <= STATS_BYTES_MAX) {
+    if (stats.getSerializedSize() <= MAX_STATS_BYTES) {
       return stats;
     }
     return stats.toBuilder()
@@ -215,14 +215,14 @@ public record StoreInfo(
 
   public StoreInfo withPersisted(long nanos) {
     return new StoreInfo(
-        meta, stats, damagedRegions, constraints, freeSpace, lastHeartbeatNanos, nanos, settings);
+        meta, stats, corruptRegions, constraints, freeSpace, lastHeartbeatNanos, nanos, settings);
   }
 
   public StoreInfo withSettings(StoreSettings changed) {
     return new StoreInfo(
         meta,
         stats,
-        damagedRegions,
+        corruptRegions,
         constraints,
         freeSpace,
         lastHeartbeatNanos,

@@ -27,7 +27,7 @@ public record StoreRegions(
           LongTree.empty(), LongTree.empty(), LongTree.empty(), LongTree.empty(), 0, 0, 0);
 
   /** Collects a store's inherited regions, which have no leader, size or pending peer. */
-  static final class Inherited {
+  static final class InheritedBuilder {
     private final List<Long> followers = new ArrayList<>();
     private final List<Long> learners = new ArrayList<>();
     private int witnesses;
@@ -60,25 +60,25 @@ public record StoreRegions(
    * The role and state of a region's peer on a store. At most one of leader, follower and learner
    * is true.
    */
-  record Share(
+  record PeerRoles(
       boolean leader, boolean follower, boolean learner, boolean pending, boolean witness) {
-    static @Nullable Share of(RegionInfo region, long storeId) {
+    static @Nullable PeerRoles of(RegionInfo region, long storeId) {
       Peer peer = region.peerOnStore(storeId);
       if (peer == null) {
         return null;
       }
-      boolean leads = region.leaderStoreId() == storeId;
-      boolean learner = !leads && RegionInfo.isLearner(peer);
-      return new Share(
-          leads, !leads && !learner, learner, region.isPending(peer.getId()), peer.getIsWitness());
+      boolean isLeader = region.leaderStoreId() == storeId;
+      boolean learner = !isLeader && RegionInfo.isLearner(peer);
+      return new PeerRoles(
+          isLeader, !isLeader && !learner, learner, region.isPending(peer.getId()), peer.getIsWitness());
     }
   }
 
   /**
-   * Returns a copy in which one region's contribution has changed from {@code old} to {@code now}.
+   * Returns a copy in which one region's contribution has changed from {@code old} to {@code updated}.
    */
   StoreRegions change(
-      long regionId, @Nullable Share old, long oldSize, @Nullable Share now, long newSize) {
+      long regionId, @Nullable PeerRoles old, long oldSize, @Nullable PeerRoles updated, long newSize) {
     long leaderSize = leaderSizeMib;
     long size = regionSizeMib;
     int witnessCount = witnesses;
@@ -87,25 +87,25 @@ public record StoreRegions(
       size -= oldSize;
       witnessCount -= old.witness ? 1 : 0;
     }
-    if (now != null) {
-      leaderSize += now.leader ? newSize : 0;
+    if (updated != null) {
+      leaderSize += updated.leader ? newSize : 0;
       size += newSize;
-      witnessCount += now.witness ? 1 : 0;
+      witnessCount += updated.witness ? 1 : 0;
     }
     return new StoreRegions(
-        move(leaders, regionId, old != null && old.leader, now != null && now.leader),
-        move(followers, regionId, old != null && old.follower, now != null && now.follower),
-        move(learners, regionId, old != null && old.learner, now != null && now.learner),
-        move(pending, regionId, old != null && old.pending, now != null && now.pending),
+        updateMembership(leaders, regionId, old != null && old.leader, updated != null && updated.leader),
+        updateMembership(followers, regionId, old != null && old.follower, updated != null && updated.follower),
+        updateMembership(learners, regionId, old != null && old.learner, updated != null && updated.learner),
+        updateMembership(pending, regionId, old != null && old.pending, updated != null && updated.pending),
         leaderSize,
         size,
         witnessCount);
   }
 
-  private static LongTree<Boolean> move(LongTree<Boolean> set, long id, boolean was, boolean is) {
-    if (was == is) {
+  private static LongTree<Boolean> updateMembership(LongTree<Boolean> set, long id, boolean wasMember, boolean isMember) {
+    if (wasMember == isMember) {
       return set;
     }
-    return is ? set.put(id, Boolean.TRUE) : set.remove(id);
+    return isMember ? set.put(id, Boolean.TRUE) : set.remove(id);
   }
 }

@@ -23,9 +23,9 @@ public final class StoreScores {
    * @param delta the influence of running operators, in the policy's unit
    */
   public static double leaderScore(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long delta) {
+      StoreInfo store, StoreRegions regions, ScheduleConfig config, long delta) {
     double load =
-        config.leaderSchedulePolicy().equals("size") ? held.leaderSizeMib() : held.leaderCount();
+        config.leaderSchedulePolicy().equals("size") ? regions.leaderSizeMib() : regions.leaderCount();
     return Math.max(0, load + delta) / Math.max(store.settings().leaderWeight(), MIN_WEIGHT);
   }
 
@@ -33,16 +33,16 @@ public final class StoreScores {
    * @param deltaMib the influence of running operators
    */
   public static double regionScore(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib) {
-    return regionScore(store, held, config, deltaMib, store.freeSpace().meanBytes());
+      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib) {
+    return regionScore(store, regions, config, deltaMib, store.freeSpace().meanBytes());
   }
 
   /** The region score that the store would have with the given free space. */
   public static double regionScore(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
+      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib, double freeBytes) {
     return config.regionScoreFormulaVersion().equals("v1")
-        ? scoreByThresholds(store, held, config, deltaMib, freeBytes)
-        : scoreBySpace(store, held, config, deltaMib, freeBytes);
+        ? scoreByThresholds(store, regions, config, deltaMib, freeBytes)
+        : scoreBySpace(store, regions, config, deltaMib, freeBytes);
   }
 
   /**
@@ -50,20 +50,20 @@ public final class StoreScores {
    * in between.
    */
   private static double scoreByThresholds(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
+      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib, double freeBytes) {
     double available = freeBytes / MIB;
     double capacity = store.stats().getCapacity() / MIB;
     double used = Math.max(0, capacity - available);
-    double amplification = used < 1 || held.regionSizeMib() == 0 ? 1 : held.regionSizeMib() / used;
+    double amplification = used < 1 || regions.regionSizeMib() == 0 ? 1 : regions.regionSizeMib() / used;
     double highBound = (1 - config.highSpaceRatio()) * capacity;
     double lowBound = (1 - config.lowSpaceRatio()) * capacity;
-    double left = available - deltaMib / amplification;
-    double size = held.regionSizeMib() + deltaMib;
+    double availableAfter = available - deltaMib / amplification;
+    double size = regions.regionSizeMib() + deltaMib;
     double score;
-    if (capacity < 1 || left >= highBound) {
+    if (capacity < 1 || availableAfter >= highBound) {
       score = size;
-    } else if (left <= lowBound) {
-      score = MAX_SCORE - left;
+    } else if (availableAfter <= lowBound) {
+      score = MAX_SCORE - availableAfter;
     } else {
       double x1 = Math.max(0, (used + available - highBound) * amplification);
       double x2 = Math.max(x1 + 1, (used + available - lowBound) * amplification);
@@ -75,10 +75,10 @@ public final class StoreScores {
 
   /** Formula v2: weights the size more heavily as free space approaches the reserve. */
   private static double scoreBySpace(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
+      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib, double freeBytes) {
     double available = freeBytes / GIB;
     double capacity = store.stats().getCapacity() / GIB;
-    double size = Math.max(0, held.regionSizeMib() + deltaMib);
+    double size = Math.max(0, regions.regionSizeMib() + deltaMib);
     double reserve = Math.max(RESERVED_GIB, capacity * (1 - config.lowSpaceRatio()));
     double score;
     if (available >= capacity || capacity < 1) {

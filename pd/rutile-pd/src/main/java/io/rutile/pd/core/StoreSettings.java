@@ -26,8 +26,8 @@ public record StoreSettings(
    */
   private static final String UNSET = String.valueOf(TIKV_LIMIT);
 
-  public @Nullable Double limit(boolean gains) {
-    return gains ? addPeerPerMinute : removePeerPerMinute;
+  public @Nullable Double limit(boolean isAddPeer) {
+    return isAddPeer ? addPeerPerMinute : removePeerPerMinute;
   }
 
   public StoreSettings withWeights(double leader, double region) {
@@ -39,7 +39,7 @@ public record StoreSettings(
   }
 
   public String storedLimits() {
-    return stored(addPeerPerMinute) + " " + stored(removePeerPerMinute);
+    return format(addPeerPerMinute) + " " + format(removePeerPerMinute);
   }
 
   public StoreSettings withStoredLimits(String stored) {
@@ -47,7 +47,7 @@ public record StoreSettings(
     return pair.length == 2 ? withLimits(parse(pair[0]), parse(pair[1])) : this;
   }
 
-  private static String stored(@Nullable Double limit) {
+  private static String format(@Nullable Double limit) {
     return limit == null ? UNSET : limit.toString();
   }
 

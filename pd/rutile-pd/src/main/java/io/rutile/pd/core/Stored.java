@@ -11,7 +11,7 @@ import java.util.List;
 /** Helpers for protobuf messages in the metadata store. */
 public final class Stored {
   /** The size limit of a record that is parsed on every request for it. */
-  public static final int RECORD_BYTES_MAX = 1 << 20;
+  public static final int MAX_RECORD_BYTES = 1 << 20;
 
   private Stored() {}
 

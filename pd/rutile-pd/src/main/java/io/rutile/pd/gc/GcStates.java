@@ -42,7 +42,7 @@ public final class GcStates {
    * BR and TiCDC need barriers even when PD is full, so this many barriers of up to {@link
    * #EXEMPT_BARRIER_BYTES} are exempt from the space quota.
    */
-  private static final int EXEMPT_BARRIERS_MAX = 2048;
+  private static final int MAX_EXEMPT_BARRIERS = 2048;
 
   private static final int EXEMPT_BARRIER_BYTES = 1024;
 
@@ -72,10 +72,10 @@ public final class GcStates {
   /**
    * The result of {@link #advanceTxnSafePoint}.
    *
-   * @param blocker a description of what holds the safe point back; empty if nothing does
+   * @param description a description of what holds the safe point back; empty if nothing does
    * @param blockerId the blocker's ID
    */
-  public record TxnAdvance(long old, long now, String blocker, String blockerId) {}
+  public record TxnAdvance(long oldSafePoint, long newSafePoint, String description, String blockerId) {}
 
   public long nowSeconds() {
     return clock.wallMillis() / 1000;
@@ -86,9 +86,9 @@ public final class GcStates {
    * that jumps ahead must not expire the barrier of a backup or changefeed.
    */
   private boolean isExpired(GcBarrier barrier) {
-    long steadyMillis =
+    long monotonicMillis =
         startMillis + TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - startNanos);
-    return barrier.isExpired(Math.min(nowSeconds(), steadyMillis / 1000));
+    return barrier.isExpired(Math.min(nowSeconds(), monotonicMillis / 1000));
   }
 
   /** Resolves the scope of a user call for this keyspace. */
@@ -102,7 +102,7 @@ public final class GcStates {
       return false;
     }
     KeyspaceMeta keyspace = keyspaces.byId((int) scope.keyspaceId());
-    return keyspace != null && Keyspaces.hasOwnGc(keyspace);
+    return keyspace != null && Keyspaces.usesKeyspaceLevelGc(keyspace);
   }
 
   /** Resolves the scope of an administrative call. */
@@ -133,28 +133,28 @@ public final class GcStates {
   }
 
   private void switchScope(KeyspaceMeta keyspace) {
-    GcScope own = GcScope.of(keyspace.getId());
+    GcScope keyspaceScope = GcScope.of(keyspace.getId());
     GcScope unified = GcScope.of(GcScope.UNIFIED);
     long unifiedTxn = txnSafePoint(unified);
-    if (!Keyspaces.hasOwnGc(keyspace)) {
-      if (Long.compareUnsigned(unifiedTxn, txnSafePoint(own)) > 0) {
-        meta.exempt().put(own.txnSafePointPath(), Long.toUnsignedString(unifiedTxn));
+    if (!Keyspaces.usesKeyspaceLevelGc(keyspace)) {
+      if (Long.compareUnsigned(unifiedTxn, txnSafePoint(keyspaceScope)) > 0) {
+        meta.exempt().put(keyspaceScope.txnSafePointPath(), Long.toUnsignedString(unifiedTxn));
       }
-      if (Long.compareUnsigned(gcSafePoint(unified), gcSafePoint(own)) > 0) {
-        saveGcSafePoint(own, gcSafePoint(own), gcSafePoint(unified));
+      if (Long.compareUnsigned(gcSafePoint(unified), gcSafePoint(keyspaceScope)) > 0) {
+        saveGcSafePoint(keyspaceScope, gcSafePoint(keyspaceScope), gcSafePoint(unified));
       }
-      copyBarriers(unified, own);
+      copyBarriers(unified, keyspaceScope);
       return;
     }
-    if (Long.compareUnsigned(txnSafePoint(own), unifiedTxn) > 0
-        || Long.compareUnsigned(gcSafePoint(own), gcSafePoint(unified)) > 0) {
+    if (Long.compareUnsigned(txnSafePoint(keyspaceScope), unifiedTxn) > 0
+        || Long.compareUnsigned(gcSafePoint(keyspaceScope), gcSafePoint(unified)) > 0) {
       throw cannotUnify(keyspace, "its safe point is ahead of the cluster's");
     }
-    Hold hold = lowestHold(own, unifiedTxn);
-    if (!hold.id().isEmpty()) {
-      throw cannotUnify(keyspace, "the cluster's safe point has passed its " + hold.blocker());
+    Blocker blocker = lowestBlocker(keyspaceScope, unifiedTxn);
+    if (!blocker.id().isEmpty()) {
+      throw cannotUnify(keyspace, "the cluster's safe point has passed its " + blocker.description());
     }
-    copyBarriers(own, unified);
+    copyBarriers(keyspaceScope, unified);
   }
 
   private static ClusterException cannotUnify(KeyspaceMeta keyspace, String reason) {
@@ -169,11 +169,11 @@ public final class GcStates {
    * lower timestamp and the later expiry.
    */
   private void copyBarriers(GcScope from, GcScope to) {
-    Map<String, GcBarrier> present = new LinkedHashMap<>();
-    barriers(to).forEach(barrier -> present.put(barrier.id(), barrier));
+    Map<String, GcBarrier> existing = new LinkedHashMap<>();
+    barriers(to).forEach(barrier -> existing.put(barrier.id(), barrier));
     for (GcBarrier barrier : barriers(from)) {
       if (!barrier.id().equals(GC_WORKER)) {
-        GcBarrier other = present.getOrDefault(barrier.id(), barrier);
+        GcBarrier other = existing.getOrDefault(barrier.id(), barrier);
         long ts = Long.compareUnsigned(other.ts(), barrier.ts()) < 0 ? other.ts() : barrier.ts();
         long expiry = Math.max(barrier.expiresAtSeconds(), other.expiresAtSeconds());
         saveBarrier(to.barrierPrefix(paths), new GcBarrier(barrier.id(), ts, expiry));
@@ -218,14 +218,14 @@ public final class GcStates {
   }
 
   public List<GcBarrier> barriers(GcScope scope) {
-    return barriersUnder(scope.barrierPrefix(paths));
+    return loadBarriers(scope.barrierPrefix(paths));
   }
 
   public List<GcBarrier> globalBarriers() {
-    return barriersUnder(GcScope.globalBarrierPrefix(paths));
+    return loadBarriers(GcScope.globalBarrierPrefix(paths));
   }
 
-  private List<GcBarrier> barriersUnder(String prefix) {
+  private List<GcBarrier> loadBarriers(String prefix) {
     List<GcBarrier> found = new ArrayList<>();
     for (KeyValue pair : meta.prefix(prefix)) {
       GcBarrier barrier = parseBarrier(pair);
@@ -267,22 +267,22 @@ public final class GcStates {
     lock.lock();
     try {
       GcScope scope = adminScope(keyspaceId);
-      long old = txnSafePoint(scope);
-      if (Long.compareUnsigned(target, old) < 0) {
+      long oldSafePoint = txnSafePoint(scope);
+      if (Long.compareUnsigned(target, oldSafePoint) < 0) {
         throw new GcException(
             "ErrDecreasingTxnSafePoint",
             Texts.format(
                 "trying to update txn safe point to a smaller value, current value: %s, given: %s",
-                Long.toUnsignedString(old), Long.toUnsignedString(target)));
+                Long.toUnsignedString(oldSafePoint), Long.toUnsignedString(target)));
       }
       dropExpired(scope.barrierPrefix(paths));
       dropExpired(GcScope.globalBarrierPrefix(paths));
-      Hold hold = lowestHold(scope, target);
-      long now = Long.compareUnsigned(hold.ts, old) < 0 ? old : hold.ts;
-      if (now != old) {
-        meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(now));
+      Blocker blocker = lowestBlocker(scope, target);
+      long newSafePoint = Long.compareUnsigned(blocker.ts, oldSafePoint) < 0 ? oldSafePoint : blocker.ts;
+      if (newSafePoint != oldSafePoint) {
+        meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(newSafePoint));
       }
-      return new TxnAdvance(old, now, hold.blocker, hold.id);
+      return new TxnAdvance(oldSafePoint, newSafePoint, blocker.description, blocker.id);
     } finally {
       lock.unlock();
     }
@@ -291,12 +291,12 @@ public final class GcStates {
   /**
    * A barrier or a running transaction that a safe point cannot pass.
    *
-   * @param blocker the blocker as PD's API describes it
+   * @param description the blocker as PD's API describes it
    */
-  public record Hold(long ts, String blocker, String id) {}
+  public record Blocker(long ts, String description, String id) {}
 
-  public Optional<Hold> oldestHold(GcScope scope) {
-    return Optional.of(lowestHold(scope, TimeStamp.MAX)).filter(hold -> !hold.id.isEmpty());
+  public Optional<Blocker> oldestBlocker(GcScope scope) {
+    return Optional.of(lowestBlocker(scope, TimeStamp.MAX)).filter(blocker -> !blocker.id.isEmpty());
   }
 
   /** Whether a TiDB server, which runs GC itself, is registered in this scope. */
@@ -305,8 +305,8 @@ public final class GcStates {
         || !meta.prefix(scope.serverInfoPrefix()).isEmpty();
   }
 
-  private Hold lowestHold(GcScope scope, long target) {
-    Hold lowest = new Hold(target, "", "");
+  private Blocker lowestBlocker(GcScope scope, long target) {
+    Blocker lowest = new Blocker(target, "", "");
     for (GcBarrier barrier : barriers(scope)) {
       if (!barrier.id().equals(GC_WORKER)) {
         lowest = lower(lowest, barrier.ts(), describe(barrier), barrier.id());
@@ -331,8 +331,8 @@ public final class GcStates {
     return lowest;
   }
 
-  private static Hold lower(Hold lowest, long ts, String blocker, String id) {
-    return Long.compareUnsigned(ts, lowest.ts) < 0 ? new Hold(ts, blocker, id) : lowest;
+  private static Blocker lower(Blocker lowest, long ts, String description, String id) {
+    return Long.compareUnsigned(ts, lowest.ts) < 0 ? new Blocker(ts, description, id) : lowest;
   }
 
   private static String describe(GcBarrier barrier) {
@@ -349,7 +349,7 @@ public final class GcStates {
   }
 
   /** The old and new GC safe point. */
-  public record GcAdvance(long old, long now) {}
+  public record GcAdvance(long oldSafePoint, long newSafePoint) {}
 
   /**
    * Advances the GC safe point, below which old versions may be removed.
@@ -360,13 +360,13 @@ public final class GcStates {
     lock.lock();
     try {
       GcScope scope = adminScope(keyspaceId);
-      long old = gcSafePoint(scope);
-      if (Long.compareUnsigned(target, old) < 0) {
+      long oldSafePoint = gcSafePoint(scope);
+      if (Long.compareUnsigned(target, oldSafePoint) < 0) {
         throw new GcException(
             "ErrDecreasingGCSafePoint",
             Texts.format(
                 "trying to update GC safe point to a smaller value, current value: %s, given: %s",
-                Long.toUnsignedString(old), Long.toUnsignedString(target)));
+                Long.toUnsignedString(oldSafePoint), Long.toUnsignedString(target)));
       }
       long txn = txnSafePoint(scope);
       if (Long.compareUnsigned(target, txn) > 0) {
@@ -375,12 +375,12 @@ public final class GcStates {
             "trying to update GC safe point to a too large value, exceeding the txn safe point,"
                 + Texts.format(
                     " current value: %s, given: %s, current txn safe point: %s",
-                    Long.toUnsignedString(old),
+                    Long.toUnsignedString(oldSafePoint),
                     Long.toUnsignedString(target),
                     Long.toUnsignedString(txn)));
       }
-      saveGcSafePoint(scope, old, target);
-      return new GcAdvance(old, target);
+      saveGcSafePoint(scope, oldSafePoint, target);
+      return new GcAdvance(oldSafePoint, target);
     } finally {
       lock.unlock();
     }
@@ -389,14 +389,14 @@ public final class GcStates {
   /**
    * Raises both safe points to a safe point at which a store has already run GC, ignoring barriers.
    */
-  public void restoreSafePoint(GcScope scope, long collected) {
+  public void restoreSafePoint(GcScope scope, long storeSafePoint) {
     lock.lock();
     try {
-      if (Long.compareUnsigned(collected, txnSafePoint(scope)) > 0) {
-        meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(collected));
+      if (Long.compareUnsigned(storeSafePoint, txnSafePoint(scope)) > 0) {
+        meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(storeSafePoint));
       }
-      if (Long.compareUnsigned(collected, gcSafePoint(scope)) > 0) {
-        saveGcSafePoint(scope, 0, collected);
+      if (Long.compareUnsigned(storeSafePoint, gcSafePoint(scope)) > 0) {
+        saveGcSafePoint(scope, 0, storeSafePoint);
       }
     } finally {
       lock.unlock();
@@ -415,8 +415,8 @@ public final class GcStates {
     }
   }
 
-  private void saveGcSafePoint(GcScope scope, long old, long target) {
-    if (target != old) {
+  private void saveGcSafePoint(GcScope scope, long oldSafePoint, long target) {
+    if (target != oldSafePoint) {
       meta.exempt().put(scope.gcSafePointPath(paths), Long.toUnsignedString(target, 16));
     }
   }
@@ -432,17 +432,17 @@ public final class GcStates {
     lock.lock();
     try {
       GcScope scope = adminScope(keyspaceId);
-      long old = gcSafePoint(scope);
-      if (Long.compareUnsigned(target, old) <= 0) {
-        return old;
+      long oldSafePoint = gcSafePoint(scope);
+      if (Long.compareUnsigned(target, oldSafePoint) <= 0) {
+        return oldSafePoint;
       }
       long allowed = txnSafePoint(scope);
       if (Long.compareUnsigned(target, allowed) > 0) {
-        allowed = advanceTxnSafePoint(keyspaceId, target).now();
+        allowed = advanceTxnSafePoint(keyspaceId, target).newSafePoint();
       }
-      long now = Long.compareUnsigned(target, allowed) > 0 ? allowed : target;
-      saveGcSafePoint(scope, old, now);
-      return now;
+      long newSafePoint = Long.compareUnsigned(target, allowed) > 0 ? allowed : target;
+      saveGcSafePoint(scope, oldSafePoint, newSafePoint);
+      return newSafePoint;
     } finally {
       lock.unlock();
     }
@@ -503,35 +503,35 @@ public final class GcStates {
 
   private void saveBarrier(String prefix, GcBarrier barrier) {
     String path = prefix + barrier.id();
-    boolean needed =
+    boolean exempt =
         meta.pair(path) != null
             || meta.count(paths.gcPrefix()) + meta.count(paths.keyspaceBarrierPrefix())
-                < EXEMPT_BARRIERS_MAX;
-    meta.limitedAbove(needed ? EXEMPT_BARRIER_BYTES : 0).put(path, text(barrier));
+                < MAX_EXEMPT_BARRIERS;
+    meta.limitedAbove(exempt ? EXEMPT_BARRIER_BYTES : 0).put(path, text(barrier));
   }
 
   /** Deletes a barrier and returns it, or null if there was none. */
   public @Nullable GcBarrier deleteBarrier(long keyspaceId, String id) {
-    return deleteUnder(userScope(keyspaceId).barrierPrefix(paths), id);
+    return removeBarrier(userScope(keyspaceId).barrierPrefix(paths), id);
   }
 
   public @Nullable GcBarrier deleteGlobalBarrier(String id) {
-    return deleteUnder(GcScope.globalBarrierPrefix(paths), id);
+    return removeBarrier(GcScope.globalBarrierPrefix(paths), id);
   }
 
-  private @Nullable GcBarrier deleteUnder(String prefix, String id) {
+  private @Nullable GcBarrier removeBarrier(String prefix, String id) {
     if (id.equals(GC_WORKER)) {
       throw new GcException(
           "ErrReservedGCBarrierID", "trying to delete a GC barrier with reserved barrierID: " + id);
     }
     lock.lock();
     try {
-      GcBarrier held = null;
-      for (GcBarrier barrier : barriersUnder(prefix)) {
-        held = barrier.id().equals(id) ? barrier : held;
+      GcBarrier deleted = null;
+      for (GcBarrier barrier : loadBarriers(prefix)) {
+        deleted = barrier.id().equals(id) ? barrier : deleted;
       }
       meta.delete(prefix + id);
-      return held;
+      return deleted;
     } finally {
       lock.unlock();
     }
@@ -552,7 +552,7 @@ public final class GcStates {
       if (scope.isUnified() && serviceId.equals(NATIVE_BR)) {
         return updateGlobalService(serviceId, ttlSeconds, safePoint);
       }
-      String holder = GC_WORKER;
+      String blockerId = GC_WORKER;
       if (serviceId.equals(GC_WORKER)) {
         if (ttlSeconds != Long.MAX_VALUE) {
           throw new GcException(
@@ -560,14 +560,14 @@ public final class GcStates {
         }
         if (Long.compareUnsigned(safePoint, txnSafePoint(scope)) >= 0) {
           TxnAdvance advance = advanceTxnSafePoint(scope.keyspaceId(), safePoint);
-          holder = advance.blockerId().isEmpty() ? GC_WORKER : advance.blockerId();
+          blockerId = advance.blockerId().isEmpty() ? GC_WORKER : advance.blockerId();
         }
       } else if (ttlSeconds <= 0) {
-        deleteUnder(scope.barrierPrefix(paths), serviceId);
+        removeBarrier(scope.barrierPrefix(paths), serviceId);
       } else if (Long.compareUnsigned(safePoint, txnSafePoint(scope)) >= 0) {
         setBarrier(scope, scope.barrierPrefix(paths), serviceId, safePoint, ttlSeconds);
       }
-      return new ServiceSafePoint(holder, Long.MAX_VALUE - nowSeconds(), txnSafePoint(scope));
+      return new ServiceSafePoint(blockerId, Long.MAX_VALUE - nowSeconds(), txnSafePoint(scope));
     } finally {
       lock.unlock();
     }

@@ -39,7 +39,7 @@ final class RetentionClock {
 
   private record Gap(long startMillis, long endMillis) {}
 
-  private record Stored(long lastMillis, List<Gap> gaps) {}
+  private record StoredState(long lastMillis, List<Gap> gaps) {}
 
   private final Clock clock;
   private final MetaKv meta;
@@ -54,10 +54,10 @@ final class RetentionClock {
    * Returns a timestamp that is older than {@code now} by at least {@code retention}, not counting
    * gaps.
    */
-  long before(long now, Duration retention) {
+  long cutoff(long now, Duration retention) {
     long nanos = clock.monotonicNanos();
     long nowMillis = TimeStamp.physicalMillis(now);
-    Stored stored = load(nowMillis);
+    StoredState stored = load(nowMillis);
     List<Gap> gaps = new ArrayList<>(stored.gaps);
     long expectedMillis =
         stored.lastMillis
@@ -91,10 +91,10 @@ final class RetentionClock {
     meta.delete(PATH);
   }
 
-  private Stored load(long nowMillis) {
+  private StoredState load(long nowMillis) {
     String text = meta.text(PATH);
     if (text == null) {
-      return new Stored(nowMillis, List.of());
+      return new StoredState(nowMillis, List.of());
     }
     try {
       List<Long> millis = Arrays.stream(text.split(" ")).map(Long::valueOf).toList();
@@ -102,7 +102,7 @@ final class RetentionClock {
       for (int i = 1; i + 1 < millis.size(); i += 2) {
         gaps.add(new Gap(millis.get(i), millis.get(i + 1)));
       }
-      return new Stored(millis.getFirst(), gaps);
+      return new StoredState(millis.getFirst(), gaps);
     } catch (NumberFormatException e) {
       throw new CorruptionException(
           ErrorCodes.SERVER_CONFIG, "PD's key " + PATH + " is corrupt; delete it", e);

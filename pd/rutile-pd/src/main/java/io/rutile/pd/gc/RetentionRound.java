@@ -22,7 +22,7 @@ public final class RetentionRound {
 
   /** Resolves old locks. */
   @FunctionalInterface
-  public interface Locks {
+  public interface LockResolver {
     /**
      * Resolves the locks below each scope's target.
      *
@@ -34,62 +34,62 @@ public final class RetentionRound {
 
   private final GcStates gc;
   private final MetaKv meta;
-  private final RetentionClock time;
-  private final Locks locks;
+  private final RetentionClock retentionClock;
+  private final LockResolver locks;
 
-  public RetentionRound(Clock clock, GcStates gc, MetaKv meta, Locks locks) {
+  public RetentionRound(Clock clock, GcStates gc, MetaKv meta, LockResolver locks) {
     this.gc = gc;
     this.meta = meta;
-    this.time = new RetentionClock(clock, meta);
+    this.retentionClock = new RetentionClock(clock, meta);
     this.locks = locks;
   }
 
   /** Publishes the retention. Unless it is zero, stores reject reads below the safe point. */
   public void publish(Duration retention) {
     String published = meta.text(RetentionKey.PATH);
-    String wanted = Long.toString(retention.toMillis());
+    String retentionMillis = Long.toString(retention.toMillis());
     if (retention.isZero() && published != null) {
-      time.reset();
+      retentionClock.reset();
       meta.delete(RetentionKey.PATH);
-    } else if (!retention.isZero() && !wanted.equals(published)) {
-      meta.exempt().put(RetentionKey.PATH, wanted);
+    } else if (!retention.isZero() && !retentionMillis.equals(published)) {
+      meta.exempt().put(RetentionKey.PATH, retentionMillis);
     }
   }
 
   /** Moves the safe points toward {@code retention} before the timestamp {@code now}. */
   public void advance(Duration retention, long now) {
     publish(retention);
-    long target = time.before(now, retention);
+    long target = retentionClock.cutoff(now, retention);
     Map<GcScope, Long> targets = new LinkedHashMap<>();
     for (GcStates.State state : gc.allStates()) {
-      long allowed = gc.hasTidb(state.scope()) ? 0 : allowed(state, target);
+      long allowed = gc.hasTidb(state.scope()) ? 0 : allowedSafePoint(state, target);
       targets.put(state.scope(), allowed > state.gcSafePoint() ? allowed : 0);
     }
     if (targets.values().stream().anyMatch(allowed -> allowed > 0)) {
-      locks.resolve(targets).forEach(this::raise);
+      locks.resolve(targets).forEach(this::advanceSafePoints);
     }
   }
 
-  private long allowed(GcStates.State state, long target) {
-    long held =
-        gc.oldestHold(state.scope())
-            .map(GcStates.Hold::ts)
+  private long allowedSafePoint(GcStates.State state, long target) {
+    long blockerTs =
+        gc.oldestBlocker(state.scope())
+            .map(GcStates.Blocker::ts)
             .filter(ts -> Long.compareUnsigned(ts, target) < 0)
             .orElse(target);
-    return Math.min(target, Math.max(held, state.txnSafePoint()));
+    return Math.min(target, Math.max(blockerTs, state.txnSafePoint()));
   }
 
   /**
    * Advances both safe points after locks were resolved. It checks again for blockers, because a
    * barrier may have been set, or TiDB started, in the meantime.
    */
-  private void raise(GcScope scope, long resolved) {
+  private void advanceSafePoints(GcScope scope, long resolved) {
     if (resolved == 0 || gc.hasTidb(scope)) {
       return;
     }
     long safePoint =
         resolved > gc.txnSafePoint(scope)
-            ? gc.advanceTxnSafePoint(scope.keyspaceId(), resolved).now()
+            ? gc.advanceTxnSafePoint(scope.keyspaceId(), resolved).newSafePoint()
             : resolved;
     if (safePoint > gc.gcSafePoint(scope)) {
       gc.advanceGcSafePoint(scope.keyspaceId(), safePoint);

@@ -31,9 +31,9 @@ public final class HeartbeatStreams implements AutoCloseable {
 
   /** Ends all streams. A store that reconnects reports every region that it leads. */
   public void endAll() {
-    for (Map.Entry<Long, OrderSink> bound : sinks.entrySet()) {
-      sinks.remove(bound.getKey(), bound.getValue());
-      bound.getValue().end();
+    for (Map.Entry<Long, OrderSink> binding : sinks.entrySet()) {
+      sinks.remove(binding.getKey(), binding.getValue());
+      binding.getValue().end();
     }
   }
 
@@ -49,19 +49,19 @@ public final class HeartbeatStreams implements AutoCloseable {
 
   /** Removes every binding of {@code sink}. */
   public void unbind(OrderSink sink) {
-    sinks.values().removeIf(bound -> bound == sink);
+    sinks.values().removeIf(binding -> binding == sink);
   }
 
   /**
    * Sends a command to the region's leader, and returns whether it was sent.
    *
-   * @param order the command; this method fills in its header, region, epoch and target
+   * @param command the command; this method fills in its header, region, epoch and target
    */
-  public boolean send(Region region, Peer leader, RegionHeartbeatResponse.Builder order) {
+  public boolean send(Region region, Peer leader, RegionHeartbeatResponse.Builder command) {
     OrderSink sink = sinks.get(leader.getStoreId());
     return sink != null
         && sink.offer(
-            order
+            command
                 .setHeader(header())
                 .setRegionId(region.getId())
                 .setRegionEpoch(region.getRegionEpoch())
@@ -82,11 +82,11 @@ public final class HeartbeatStreams implements AutoCloseable {
 
   /** Sends an empty message to every store, to detect broken streams. */
   public void keepAlive() {
-    for (Map.Entry<Long, OrderSink> bound : sinks.entrySet()) {
-      if (!bound
+    for (Map.Entry<Long, OrderSink> binding : sinks.entrySet()) {
+      if (!binding
           .getValue()
           .offer(RegionHeartbeatResponse.newBuilder().setHeader(header()).build())) {
-        sinks.remove(bound.getKey(), bound.getValue());
+        sinks.remove(binding.getKey(), binding.getValue());
       }
     }
   }

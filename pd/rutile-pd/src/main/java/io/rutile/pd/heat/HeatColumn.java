@@ -19,7 +19,7 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
   /** Builds a column from the regions' latest heartbeats. */
   static HeatColumn of(RegionImage regions, long endMillis) {
     List<byte[]> starts = new ArrayList<>(regions.size());
-    List<RegionInfo> found = new ArrayList<>(regions.size());
+    List<RegionInfo> sortedRegions = new ArrayList<>(regions.size());
     starts.add(new byte[0]);
     regions
         .tree()
@@ -29,20 +29,20 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
               if (region.startKey().length > 0) {
                 starts.add(region.startKey());
               }
-              found.add(region);
+              sortedRegions.add(region);
               return true;
             });
     KeyAxis axis = new KeyAxis(starts);
-    int shift = axis.size() - found.size(); // 1 if the first region is missing
+    int shift = axis.size() - sortedRegions.size(); // 1 if the first region is missing
     Map<Traffic, double[]> rates = new EnumMap<>(Traffic.class);
     for (Traffic kind : Traffic.values()) {
       double[] values = new double[axis.size()];
-      for (int i = 0; i < found.size(); i++) {
-        values[i + shift] = kind.perSecond(found.get(i).flow());
+      for (int i = 0; i < sortedRegions.size(); i++) {
+        values[i + shift] = kind.perSecond(sortedRegions.get(i).flow());
       }
       rates.put(kind, values);
     }
-    return new HeatColumn(endMillis, axis, rates).reduced(MAX_RANGES);
+    return new HeatColumn(endMillis, axis, rates).downsample(MAX_RANGES);
   }
 
   /** The mean of consecutive columns. */
@@ -52,7 +52,7 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
     for (Traffic kind : Traffic.values()) {
       double[] sum = new double[axis.size()];
       for (HeatColumn column : columns) {
-        double[] values = column.on(axis, kind);
+        double[] values = column.ratesOn(axis, kind);
         for (int i = 0; i < sum.length; i++) {
           sum[i] += values[i] / columns.size();
         }
@@ -62,8 +62,8 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
     return new HeatColumn(columns.getLast().endMillis, axis, rates);
   }
 
-  double[] on(KeyAxis other, Traffic kind) {
-    return axis.spread(of(kind), other);
+  double[] ratesOn(KeyAxis other, Traffic kind) {
+    return axis.project(of(kind), other);
   }
 
   double[] of(Traffic kind) {
@@ -74,18 +74,18 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
     return values;
   }
 
-  /** Downsamples to at most {@code most} ranges. */
-  HeatColumn reduced(int most) {
+  /** Downsamples to at most {@code maxRanges} ranges. */
+  HeatColumn downsample(int maxRanges) {
     double[] traffic = new double[axis.size()];
     for (int i = 0; i < traffic.length; i++) {
       traffic[i] = of(Traffic.WRITTEN_BYTES)[i] + of(Traffic.READ_BYTES)[i];
     }
-    KeyAxis fewer = axis.reduced(traffic, most);
-    if (fewer == axis) {
+    KeyAxis coarseAxis = axis.downsample(traffic, maxRanges);
+    if (coarseAxis == axis) {
       return this;
     }
-    Map<Traffic, double[]> kept = new EnumMap<>(Traffic.class);
-    rates.forEach((kind, values) -> kept.put(kind, axis.spread(values, fewer)));
-    return new HeatColumn(endMillis, fewer, kept);
+    Map<Traffic, double[]> coarseRates = new EnumMap<>(Traffic.class);
+    rates.forEach((kind, values) -> coarseRates.put(kind, axis.project(values, coarseAxis)));
+    return new HeatColumn(endMillis, coarseAxis, coarseRates);
   }
 }

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
  */
 public final class HeatHistory {
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final int MINUTES = 180;
+  private static final int MAX_MINUTE_COLUMNS = 180;
   private static final int MINUTES_PER_QUARTER = 15;
-  private static final int QUARTERS = 192;
+  private static final int MAX_QUARTER_COLUMNS = 192;
 
   private final Clock clock;
   private final Supplier<ClusterImage> image;
@@ -43,14 +43,14 @@ public final class HeatHistory {
     HeatColumn column = sample();
     synchronized (this) {
       minutes.add(column);
-      if (minutes.size() > MINUTES) {
+      if (minutes.size() > MAX_MINUTE_COLUMNS) {
         List<HeatColumn> oldest = new ArrayList<>();
         for (int i = 0; i < MINUTES_PER_QUARTER; i++) {
           oldest.add(minutes.remove());
         }
-        quarters.add(HeatColumn.mean(oldest).reduced(HeatColumn.MAX_RANGES));
+        quarters.add(HeatColumn.mean(oldest).downsample(HeatColumn.MAX_RANGES));
       }
-      if (quarters.size() > QUARTERS) {
+      if (quarters.size() > MAX_QUARTER_COLUMNS) {
         quarters.remove();
       }
     }

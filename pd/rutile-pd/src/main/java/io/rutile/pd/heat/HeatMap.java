@@ -22,13 +22,13 @@ public record HeatMap(
 
   static HeatMap of(Traffic kind, List<HeatColumn> columns) {
     HeatColumn mean = HeatColumn.mean(columns);
-    KeyAxis rows = mean.axis().reduced(mean.of(kind), MAX_ROWS);
+    KeyAxis rows = mean.axis().downsample(mean.of(kind), MAX_ROWS);
     return new HeatMap(
         kind,
         columns.stream().map(HeatColumn::endMillis).toList(),
         IntStream.range(0, rows.size()).mapToObj(rows::start).toList(),
         columns.stream()
-            .map(column -> Arrays.stream(column.on(rows, kind)).mapToLong(Math::round).toArray())
+            .map(column -> Arrays.stream(column.ratesOn(rows, kind)).mapToLong(Math::round).toArray())
             .toList());
   }
 

@@ -39,17 +39,17 @@ final class KeyAxis {
    * Projects per-range values onto another axis. If a range spans several ranges of that axis, its
    * value is divided evenly among them.
    */
-  double[] spread(double[] values, KeyAxis onto) {
-    double[] result = new double[onto.size()];
+  double[] project(double[] values, KeyAxis target) {
+    double[] result = new double[target.size()];
     int first = 0;
     for (int range = 0; range < starts.length; range++) {
-      while (first + 1 < onto.size() && Bytes.compare(onto.starts[first + 1], starts[range]) <= 0) {
+      while (first + 1 < target.size() && Bytes.compare(target.starts[first + 1], starts[range]) <= 0) {
         first++;
       }
       int last = first;
-      boolean open = range == starts.length - 1;
-      while (last + 1 < onto.size()
-          && (open || Bytes.compare(onto.starts[last + 1], starts[range + 1]) < 0)) {
+      boolean isLast = range == starts.length - 1;
+      while (last + 1 < target.size()
+          && (isLast || Bytes.compare(target.starts[last + 1], starts[range + 1]) < 0)) {
         last++;
       }
       for (int other = first; other <= last; other++) {
@@ -61,11 +61,11 @@ final class KeyAxis {
   }
 
   /**
-   * Returns an axis of at most {@code most} ranges. Adjacent ranges with little traffic are merged,
+   * Returns an axis of at most {@code maxRanges} ranges. Adjacent ranges with little traffic are merged,
    * and a busy range stays separate.
    */
-  KeyAxis reduced(double[] traffic, int most) {
-    if (size() <= most) {
+  KeyAxis downsample(double[] traffic, int maxRanges) {
+    if (size() <= maxRanges) {
       return this;
     }
     double sum = 0;
@@ -74,16 +74,16 @@ final class KeyAxis {
     }
     // Half of the weight comes from traffic, and half from the number of ranges. Any two adjacent
     // output ranges together weigh more than one step, which bounds their number.
-    double step = 2.0 * 2 / (most - 1);
+    double step = 2.0 * 2 / (maxRanges - 1);
     List<byte[]> kept = new ArrayList<>();
     double weight = 0;
     for (int range = 0; range < size(); range++) {
-      double own = 1.0 / size() + (sum > 0 ? traffic[range] / sum : 0);
-      if (range == 0 || weight + own > step) {
+      double rangeWeight = 1.0 / size() + (sum > 0 ? traffic[range] / sum : 0);
+      if (range == 0 || weight + rangeWeight > step) {
         kept.add(starts[range]);
         weight = 0;
       }
-      weight += own;
+      weight += rangeWeight;
     }
     return new KeyAxis(kept);
   }

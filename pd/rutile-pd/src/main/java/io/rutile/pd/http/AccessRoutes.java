@@ -33,18 +33,18 @@ public final class AccessRoutes {
   private static final String PREFIX = "prefix_hex";
   private static final Set<String> FIELDS = Set.of("name", "role", KEYSPACE, PREFIX, "force");
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
   private final PolicyChanges changes;
 
-  public AccessRoutes(Leading leading, PolicyChanges changes) {
-    this.leading = leading;
+  public AccessRoutes(LeaderOnlyHandlers leaderOnly, PolicyChanges changes) {
+    this.leaderOnly = leaderOnly;
     this.changes = changes;
   }
 
   public void addTo(Router router) {
     router
-        .get(ROOT, leading.handler((session, request) -> show(session)))
-        .get(ROOT + "/servers", leading.handler((session, request) -> servers(request)))
+        .get(ROOT, leaderOnly.handler((session, request) -> show(session)))
+        .get(ROOT + "/servers", leaderOnly.handler((session, request) -> servers(request)))
         .post(ROOT + "/grant", change("The rule is saved.", AccessRoutes::grant))
         .post(ROOT + "/revoke", change("Access is revoked.", AccessRoutes::revoke))
         .post(ROOT + "/enable", change("Access control is on.", (session, body) -> enabled(true)))
@@ -53,9 +53,9 @@ public final class AccessRoutes {
   }
 
   private HttpHandler change(
-      String done, BiFunction<LeaderSession, Map<String, Object>, UnaryOperator<Policy>> edit) {
-    return leading.handler((session, request) -> {
-      List<String> caller = callerOf(request);
+      String successMessage, BiFunction<LeaderSession, Map<String, Object>, UnaryOperator<Policy>> edit) {
+    return leaderOnly.handler((session, request) -> {
+      List<String> caller = requireCaller(request);
       Map<String, Object> body = request.body().length == 0 ? Map.of() : Body.object(request);
       for (String field : body.keySet()) {
         if (!FIELDS.contains(field)) {
@@ -64,7 +64,7 @@ public final class AccessRoutes {
       }
       boolean force = Boolean.TRUE.equals(body.get("force"));
       changes.apply(session.meta(), edit.apply(session, body), caller, force);
-      return HttpResponse.json(done);
+      return HttpResponse.json(successMessage);
     });
   }
 
@@ -72,7 +72,7 @@ public final class AccessRoutes {
    * Returns the caller's certificate chain. TLS is required even to prepare rules in advance:
    * without it, anyone could add a rule that takes effect later.
    */
-  private static List<String> callerOf(HttpRequest request) {
+  private static List<String> requireCaller(HttpRequest request) {
     String chain = request.header(CallerChain.HEADER);
     if (chain == null) {
       throw new AccessException("access control needs TLS; configure [security] on every server");
@@ -88,13 +88,13 @@ public final class AccessRoutes {
     String name = Body.text(body, "name");
     String role = Body.text(body, "role");
     if (role.equals("read") || role.equals("read-write")) {
-      if (!namesKeys(body)) {
+      if (!hasKeyScope(body)) {
         throw new AccessException("the role " + role + " needs a keyspace or a prefix");
       }
-      Grant grant = keys(session, body).setWrite(role.equals("read-write")).build();
+      Grant grant = parseKeyScope(session, body).setWrite(role.equals("read-write")).build();
       return policy -> PolicyEdits.grant(policy, name, grant);
     }
-    Role whole =
+    Role clusterWideRole =
         switch (role) {
           case "cluster" -> Role.CLUSTER;
           case "admin" -> Role.ADMIN;
@@ -103,26 +103,26 @@ public final class AccessRoutes {
               throw new AccessException(
                   "unknown role \"" + role + "\"; use cluster, admin, read-write, read or monitor");
         };
-    if (namesKeys(body)) {
+    if (hasKeyScope(body)) {
       throw new AccessException("the role " + role + " cannot be limited to a keyspace or prefix");
     }
-    return policy -> PolicyEdits.setRole(policy, name, whole);
+    return policy -> PolicyEdits.setRole(policy, name, clusterWideRole);
   }
 
   private static UnaryOperator<Policy> revoke(LeaderSession session, Map<String, Object> body) {
     String name = Body.text(body, "name");
-    if (!namesKeys(body)) {
+    if (!hasKeyScope(body)) {
       return policy -> PolicyEdits.revoke(policy, name);
     }
-    Grant grant = keys(session, body).build();
+    Grant grant = parseKeyScope(session, body).build();
     return policy -> PolicyEdits.revoke(policy, name, grant);
   }
 
-  private static boolean namesKeys(Map<String, Object> body) {
+  private static boolean hasKeyScope(Map<String, Object> body) {
     return body.containsKey(KEYSPACE) || body.containsKey(PREFIX);
   }
 
-  private static Grant.Builder keys(LeaderSession session, Map<String, Object> body) {
+  private static Grant.Builder parseKeyScope(LeaderSession session, Map<String, Object> body) {
     Grant.Builder grant = Grant.newBuilder();
     if (body.containsKey(KEYSPACE)) {
       String name = Body.text(body, KEYSPACE);
@@ -177,7 +177,7 @@ public final class AccessRoutes {
   }
 
   private HttpResponse servers(HttpRequest request) {
-    callerOf(request);
+    requireCaller(request);
     return HttpResponse.json(changes.servers().stream().map(AccessRoutes::json).toList());
   }
 

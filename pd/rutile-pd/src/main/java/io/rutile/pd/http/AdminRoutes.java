@@ -22,50 +22,50 @@ public final class AdminRoutes {
   private static final String PROPERTY = V1 + "/config/label-property";
   private static final String MARKERS = V1 + "/admin/cluster/markers/";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public AdminRoutes(Leading leading) {
-    this.leading = leading;
+  public AdminRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(PROPERTY, leading.handler(AdminRoutes::properties))
-        .post(PROPERTY, leading.handler(AdminRoutes::setProperty))
-        .post(V1 + "/admin/base-alloc-id", leading.handler(AdminRoutes::raiseIds))
-        .delete(V1 + "/admin/cache/region/{id}", leading.handler(AdminRoutes::forgetRegion))
-        .delete(V1 + "/admin/cache/regions", leading.handler(AdminRoutes::forgetRegions))
-        .get(V1 + "/replication_mode/status", leading.handler(AdminRoutes::replicationStatus));
-    marker(router, "snapshot-recovering", MetaPaths::snapshotRecovering);
-    marker(router, "pitr-restore-mode", MetaPaths::pitrRestoreMode);
+        .get(PROPERTY, leaderOnly.handler(AdminRoutes::properties))
+        .post(PROPERTY, leaderOnly.handler(AdminRoutes::setProperty))
+        .post(V1 + "/admin/base-alloc-id", leaderOnly.handler(AdminRoutes::setBaseAllocId))
+        .delete(V1 + "/admin/cache/region/{id}", leaderOnly.handler(AdminRoutes::dropCachedRegion))
+        .delete(V1 + "/admin/cache/regions", leaderOnly.handler(AdminRoutes::dropCachedRegions))
+        .get(V1 + "/replication_mode/status", leaderOnly.handler(AdminRoutes::replicationStatus));
+    addMarkerRoutes(router, "snapshot-recovering", MetaPaths::snapshotRecovering);
+    addMarkerRoutes(router, "pitr-restore-mode", MetaPaths::pitrRestoreMode);
   }
 
   /** Adds the routes of a marker that a tool sets on the cluster while it runs. */
-  private void marker(Router router, String name, Function<MetaPaths, String> path) {
-    String words = name.replace('-', ' ');
+  private void addMarkerRoutes(Router router, String name, Function<MetaPaths, String> path) {
+    String displayName = name.replace('-', ' ');
     router
         .get(
             MARKERS + name,
-            leading.handler((session, request) -> {
+            leaderOnly.handler((session, request) -> {
               boolean marked = session.meta().get(path.apply(session.paths())) != null;
               return HttpResponse.json(Map.of("marked", marked));
             }))
         .post(
             MARKERS + name,
-            leading.handler((session, request) -> {
+            leaderOnly.handler((session, request) -> {
               session.meta().exempt().put(path.apply(session.paths()), "on");
-              return HttpResponse.json("Mark " + words + " successfully.");
+              return HttpResponse.json("Mark " + displayName + " successfully.");
             }))
         .delete(
             MARKERS + name,
-            leading.handler((session, request) -> {
+            leaderOnly.handler((session, request) -> {
               session.meta().delete(path.apply(session.paths()));
-              return HttpResponse.json("Unmark " + words + " successfully.");
+              return HttpResponse.json("Unmark " + displayName + " successfully.");
             }));
   }
 
   private static HttpResponse properties(LeaderSession session, HttpRequest request) {
-    List<Map<String, String>> labels = session.cluster().schedulers().rejectedLeaders();
+    List<Map<String, String>> labels = session.cluster().schedulers().rejectLeaderLabels();
     return HttpResponse.json(
         labels.isEmpty() ? Map.of() : Map.of(LabelScheduler.REJECT_LEADER, labels));
   }
@@ -85,27 +85,27 @@ public final class AdminRoutes {
           default -> throw new HttpException(400, "action must be set or delete, not " + action);
         };
     SchedulerTable schedulers = session.cluster().schedulers();
-    schedulers.rejectLeader(Body.text(body, "label-key"), Body.text(body, "label-value"), set);
+    schedulers.setRejectLeaderLabel(Body.text(body, "label-key"), Body.text(body, "label-value"), set);
     return HttpResponse.json("The label property is updated.");
   }
 
-  private static HttpResponse raiseIds(LeaderSession session, HttpRequest request) {
-    long wanted = Body.number(Body.object(request), "id");
+  private static HttpResponse setBaseAllocId(LeaderSession session, HttpRequest request) {
+    long baseId = Body.number(Body.object(request), "id");
     long last = session.ids().allocate(1);
-    if (wanted > last) {
-      session.ids().allocate(wanted - last);
+    if (baseId > last) {
+      session.ids().allocate(baseId - last);
     }
     return HttpResponse.json("Recover alloc id successfully.");
   }
 
-  private static HttpResponse forgetRegion(LeaderSession session, HttpRequest request) {
+  private static HttpResponse dropCachedRegion(LeaderSession session, HttpRequest request) {
     long id = request.longPathParameter("id");
-    session.cluster().loop().offer(new ClusterCommand.RegionForget(id));
+    session.cluster().loop().offer(new ClusterCommand.RegionDrop(id));
     return HttpResponse.json("The region is removed from server cache.");
   }
 
-  private static HttpResponse forgetRegions(LeaderSession session, HttpRequest request) {
-    session.cluster().forgetRegions();
+  private static HttpResponse dropCachedRegions(LeaderSession session, HttpRequest request) {
+    session.cluster().dropRegions();
     return HttpResponse.json("All regions are removed from server cache.");
   }
 

@@ -32,7 +32,7 @@ final class Body {
    * Returns the request, or rejects it if its body has a misspelling of one of {@code fields}; see
    * {@link UnknownField}.
    */
-  static HttpRequest withoutTypos(HttpRequest request, List<String> fields) {
+  static HttpRequest rejectTypos(HttpRequest request, List<String> fields) {
     try {
       for (UnknownField field : UnknownField.find(request.body(), fields)) {
         if (field.isTypo()) {
@@ -91,10 +91,10 @@ final class Body {
     return number(key, body.get(key));
   }
 
-  static double decimal(Map<String, Object> body, String key, double otherwise) {
+  static double decimal(Map<String, Object> body, String key, double defaultValue) {
     Object value = body.get(key);
     if (value == null) {
-      return otherwise;
+      return defaultValue;
     }
     try {
       return Double.parseDouble(value.toString());

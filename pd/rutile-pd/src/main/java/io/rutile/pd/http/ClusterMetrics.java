@@ -73,8 +73,8 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
   private static void readStatus(Sink sink, ClusterImage image) {
     long now = image.nowNanos();
     long maxDown = image.config().schedule().maxStoreDownTime().duration().toNanos();
-    double low = image.config().schedule().lowSpaceRatio();
-    Map<String, Predicate<StoreInfo>> counted =
+    double lowSpaceRatio = image.config().schedule().lowSpaceRatio();
+    Map<String, Predicate<StoreInfo>> filters =
         Map.ofEntries(
             Map.entry("store_up_count", s -> s.isUp() && !s.isDisconnected(now)),
             Map.entry(
@@ -86,7 +86,7 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
             Map.entry("store_tombstone_count", StoreInfo::isRemoved),
             Map.entry(
                 "store_low_space_count",
-                s -> s.isUp() && s.isLowSpace(low, image.regions().onStore(s.id()))),
+                s -> s.isUp() && s.isLowSpace(lowSpaceRatio, image.regions().onStore(s.id()))),
             Map.entry("store_slow_count", s -> s.isUp() && s.isSlow()),
             Map.entry("store_preparing_count", StoreInfo::isPreparing),
             Map.entry(
@@ -94,8 +94,8 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
                 s -> s.isUp() && s.meta().getNodeState() == NodeState.Serving),
             Map.entry("store_removing_count", StoreInfo::isRemoving),
             Map.entry("store_removed_count", StoreInfo::isRemoved));
-    counted.forEach(
-        (type, which) -> status(sink, type, image.storeList().stream().filter(which).count()));
+    filters.forEach(
+        (type, filter) -> status(sink, type, image.storeList().stream().filter(filter).count()));
     long leaders = 0;
     long peers = 0;
     long capacity = 0;
@@ -150,10 +150,10 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
     counts[1] += region.peers().size() > replicas ? 1 : 0;
     counts[2] += region.downPeers().isEmpty() ? 0 : 1;
     counts[3] += region.pendingPeers().isEmpty() ? 0 : 1;
-    boolean leaves =
+    boolean hasOfflinePeer =
         !removing.isEmpty()
             && removing.stream().anyMatch(store -> region.peerOnStore(store.id()) != null);
-    counts[4] += leaves ? 1 : 0;
+    counts[4] += hasOfflinePeer ? 1 : 0;
     counts[5] += region.sizeMib() <= 1 ? 1 : 0;
   }
 
@@ -175,16 +175,16 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
   }
 
   private static void readStore(Sink sink, ClusterImage image, StoreInfo store) {
-    StoreRegions held = image.regions().onStore(store.id());
+    StoreRegions regions = image.regions().onStore(store.id());
     var schedule = image.config().schedule();
     Map<String, Double> values = new TreeMap<>();
-    values.put("leader_score", StoreScores.leaderScore(store, held, schedule, 0));
-    values.put("region_score", StoreScores.regionScore(store, held, schedule, 0));
-    values.put("leader_count", (double) held.leaderCount());
-    values.put("region_count", (double) held.regionCount());
-    values.put("leader_size", (double) held.leaderSizeMib());
-    values.put("region_size", (double) held.regionSizeMib());
-    values.put("learner_count", (double) held.learners().size());
+    values.put("leader_score", StoreScores.leaderScore(store, regions, schedule, 0));
+    values.put("region_score", StoreScores.regionScore(store, regions, schedule, 0));
+    values.put("leader_count", (double) regions.leaderCount());
+    values.put("region_count", (double) regions.regionCount());
+    values.put("leader_size", (double) regions.leaderSizeMib());
+    values.put("region_size", (double) regions.regionSizeMib());
+    values.put("learner_count", (double) regions.learners().size());
     values.put("store_available", (double) store.stats().getAvailable());
     values.put("store_used", (double) store.stats().getUsedSize());
     values.put("store_capacity", (double) store.stats().getCapacity());
@@ -204,14 +204,14 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
     String rw = kind.name().toLowerCase(Locale.ROOT);
     List<HotPeer> peers = hot.onStore(kind, store.id());
     for (boolean leaders : new boolean[] {true, false}) {
-      String as = leaders ? "_as_leader" : "_as_peer";
-      Load load = hot.carried(kind, store.id(), leaders);
+      String suffix = leaders ? "_as_leader" : "_as_peer";
+      Load load = hot.hotPeerLoad(kind, store.id(), leaders);
       long count = peers.stream().filter(peer -> !leaders || peer.leader()).count();
       String name = "pd_hotspot_status";
-      sink.put(name, labels(store, "hot_" + rw + "_region" + as), count);
-      sink.put(name, labels(store, "total_" + rw + "_bytes" + as), load.bytes());
-      sink.put(name, labels(store, "total_" + rw + "_keys" + as), load.keys());
-      sink.put(name, labels(store, "total_" + rw + "_query" + as), load.queries());
+      sink.put(name, labels(store, "hot_" + rw + "_region" + suffix), count);
+      sink.put(name, labels(store, "total_" + rw + "_bytes" + suffix), load.bytes());
+      sink.put(name, labels(store, "total_" + rw + "_keys" + suffix), load.keys());
+      sink.put(name, labels(store, "total_" + rw + "_query" + suffix), load.queries());
     }
   }
 

@@ -36,37 +36,37 @@ public final class ClusterRoutes {
   private static final String AFFINITY_GROUPS = "/pd/api/v2/affinity-groups";
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public ClusterRoutes(Leading leading) {
-    this.leading = leading;
+  public ClusterRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(V1 + "/cluster", leading.handler(ClusterRoutes::describe))
-        .get(V1 + "/cluster/status", leading.handler(ClusterRoutes::status))
-        .get(V1 + "/min-resolved-ts", leading.handler(ClusterRoutes::minResolvedTs))
-        .get(V1 + "/min-resolved-ts/{id}", leading.handler(ClusterRoutes::storeMinResolvedTs))
+        .get(V1 + "/cluster", leaderOnly.handler(ClusterRoutes::describe))
+        .get(V1 + "/cluster/status", leaderOnly.handler(ClusterRoutes::status))
+        .get(V1 + "/min-resolved-ts", leaderOnly.handler(ClusterRoutes::minResolvedTs))
+        .get(V1 + "/min-resolved-ts/{id}", leaderOnly.handler(ClusterRoutes::storeMinResolvedTs))
         .allow(Right.CLIENT, V1 + "/min-resolved-ts", V1 + "/min-resolved-ts/{id}")
-        .get(V1 + "/gc/safepoint", leading.scan(ClusterRoutes::safePoints))
-        .delete(V1 + "/gc/safepoint/{service}", leading.handler(ClusterRoutes::releaseSafePoint))
-        .post(V1 + "/admin/reset-ts", leading.handler(ClusterRoutes::resetTs))
+        .get(V1 + "/gc/safepoint", leaderOnly.scan(ClusterRoutes::safePoints))
+        .delete(V1 + "/gc/safepoint/{service}", leaderOnly.handler(ClusterRoutes::deleteServiceSafePoint))
+        .post(V1 + "/admin/reset-ts", leaderOnly.handler(ClusterRoutes::resetTs))
         .get(AFFINITY_GROUPS, _ -> HttpResponse.json(Map.of("affinity_groups", Map.of())))
-        .post(AFFINITY_GROUPS, ClusterRoutes::refuseAffinity)
-        .post(KEYSPACES, leading.handler(ClusterRoutes::createKeyspace))
-        .get(KEYSPACES, leading.scan(ClusterRoutes::listKeyspaces))
-        .get(KEYSPACES + "/{name}", leading.handler(ClusterRoutes::keyspace))
-        .get(KEYSPACES + "/id/{id}", leading.handler(ClusterRoutes::keyspaceById))
-        .route("PATCH", KEYSPACES + "/{name}/config", leading.handler(ClusterRoutes::patch))
-        .put(KEYSPACES + "/{name}/state", leading.handler(ClusterRoutes::keyspaceState));
+        .post(AFFINITY_GROUPS, ClusterRoutes::rejectAffinityGroups)
+        .post(KEYSPACES, leaderOnly.handler(ClusterRoutes::createKeyspace))
+        .get(KEYSPACES, leaderOnly.scan(ClusterRoutes::listKeyspaces))
+        .get(KEYSPACES + "/{name}", leaderOnly.handler(ClusterRoutes::keyspace))
+        .get(KEYSPACES + "/id/{id}", leaderOnly.handler(ClusterRoutes::keyspaceById))
+        .route("PATCH", KEYSPACES + "/{name}/config", leaderOnly.handler(ClusterRoutes::patchKeyspaceConfig))
+        .put(KEYSPACES + "/{name}/state", leaderOnly.handler(ClusterRoutes::keyspaceState));
   }
 
   /**
    * Rejects affinity groups explicitly, because TiDB treats a 404 as success. Deletion succeeds, so
    * that a table with affinity can be dropped.
    */
-  private static HttpResponse refuseAffinity(HttpRequest request) {
+  private static HttpResponse rejectAffinityGroups(HttpRequest request) {
     if (request.query().containsKey("delete")) {
       return HttpResponse.json(Map.of());
     }
@@ -98,7 +98,7 @@ public final class ClusterRoutes {
   /** Whether every known region is fully replicated. */
   private static boolean isInitialized(Cluster cluster) {
     var image = cluster.image();
-    boolean[] full = {image.regions().size() > 0};
+    boolean[] fullyReplicated = {image.regions().size() > 0};
     int replicas = image.config().replication().maxReplicas();
     image
         .regions()
@@ -106,10 +106,10 @@ public final class ClusterRoutes {
         .forEach(
             new byte[0],
             region -> {
-              full[0] = region.voters().size() >= replicas;
-              return full[0];
+              fullyReplicated[0] = region.voters().size() >= replicas;
+              return fullyReplicated[0];
             });
-    return full[0];
+    return fullyReplicated[0];
   }
 
   /**
@@ -121,14 +121,14 @@ public final class ClusterRoutes {
     ClusterImage image = session.cluster().image();
     String scope = request.queryParameter("scope", "");
     if (scope.isEmpty()) {
-      return HttpResponse.json(minResolved(session, resolved.cluster()));
+      return HttpResponse.json(minResolved(session, resolved.clusterMinimum()));
     }
     boolean all = scope.equals("cluster");
     List<Long> ids =
         all
             ? image.storeList().stream().map(StoreInfo::id).toList()
             : Arrays.stream(scope.split(",")).map(ClusterRoutes::parse).toList();
-    long lowest = all ? resolved.cluster() : MinResolvedTs.NOTHING;
+    long lowest = all ? resolved.clusterMinimum() : MinResolvedTs.UNBOUNDED;
     Map<String, Object> stores = new LinkedHashMap<>();
     for (Map.Entry<Long, Long> store : resolved.ofStores(ids, image).entrySet()) {
       long ts = store.getValue();
@@ -168,17 +168,17 @@ public final class ClusterRoutes {
     session.cluster().store(id);
     Map<Long, Long> found =
         session.cluster().minResolvedTs().ofStores(List.of(id), session.cluster().image());
-    return HttpResponse.json(minResolved(session, found.getOrDefault(id, MinResolvedTs.NOTHING)));
+    return HttpResponse.json(minResolved(session, found.getOrDefault(id, MinResolvedTs.UNBOUNDED)));
   }
 
   private static HttpResponse safePoints(LeaderSession session, HttpRequest request) {
     GcScope unified = GcScope.of(GcScope.UNIFIED);
     long lowest = session.gc().txnSafePoint(unified);
-    List<GcBarrier> holds = new ArrayList<>(session.gc().barriers(unified));
-    holds.addAll(session.gc().globalBarriers());
-    holds.add(new GcBarrier(GcStates.GC_WORKER, lowest, Long.MAX_VALUE));
+    List<GcBarrier> barriers = new ArrayList<>(session.gc().barriers(unified));
+    barriers.addAll(session.gc().globalBarriers());
+    barriers.add(new GcBarrier(GcStates.GC_WORKER, lowest, Long.MAX_VALUE));
     List<Object> services = new ArrayList<>();
-    for (GcBarrier barrier : holds) {
+    for (GcBarrier barrier : barriers) {
       Map<String, Object> service = new LinkedHashMap<>();
       service.put("service_id", barrier.id());
       service.put("expired_at", barrier.expiresAtSeconds());
@@ -193,7 +193,7 @@ public final class ClusterRoutes {
     return Json.streamed(json);
   }
 
-  private static HttpResponse releaseSafePoint(LeaderSession session, HttpRequest request) {
+  private static HttpResponse deleteServiceSafePoint(LeaderSession session, HttpRequest request) {
     String service = request.pathParameter("service");
     if (session.gc().deleteBarrier(GcScope.UNIFIED, service) == null) {
       session.gc().deleteGlobalBarrier(service);
@@ -227,8 +227,8 @@ public final class ClusterRoutes {
   private static HttpResponse createKeyspace(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     Map<String, String> config = new LinkedHashMap<>();
-    if (body.get("config") instanceof Map<?, ?> given) {
-      given.forEach((key, value) -> config.put(String.valueOf(key), String.valueOf(value)));
+    if (body.get("config") instanceof Map<?, ?> requested) {
+      requested.forEach((key, value) -> config.put(String.valueOf(key), String.valueOf(value)));
     }
     return HttpResponse.json(
         Json.keyspace(session.createKeyspace(Body.text(body, "name"), config)));
@@ -256,12 +256,12 @@ public final class ClusterRoutes {
         Json.keyspace(session.keyspaces().load((int) request.longPathParameter("id"))));
   }
 
-  private static HttpResponse patch(LeaderSession session, HttpRequest request) {
+  private static HttpResponse patchKeyspaceConfig(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     if (!(body.get("config") instanceof Map<?, ?> changes)) {
       throw new HttpException(400, "config is missing");
     }
-    Map<?, ?> expected = body.get("preconditions") instanceof Map<?, ?> given ? given : Map.of();
+    Map<?, ?> expected = body.get("preconditions") instanceof Map<?, ?> requested ? requested : Map.of();
     try {
       return HttpResponse.json(
           Json.keyspace(

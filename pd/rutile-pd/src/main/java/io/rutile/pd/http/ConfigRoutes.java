@@ -21,20 +21,20 @@ public final class ConfigRoutes {
   private static final String VERSION = "cluster-version";
   private static final String LOG_LEVEL = "log.level";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public ConfigRoutes(Leading leading) {
-    this.leading = leading;
+  public ConfigRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(CONFIG, leading.handler(ConfigRoutes::all))
-        .post(CONFIG, leading.handler(ConfigRoutes::change))
-        .get(CONFIG + "/default", leading.handler(ConfigRoutes::defaults))
-        .get(CONFIG + "/pd-server", leading.handler(ConfigRoutes::service))
-        .get(CONFIG + "/cluster-version", leading.handler(ConfigRoutes::clusterVersion))
-        .post(CONFIG + "/cluster-version", leading.handler(ConfigRoutes::changeClusterVersion));
+        .get(CONFIG, leaderOnly.handler(ConfigRoutes::all))
+        .post(CONFIG, leaderOnly.handler(ConfigRoutes::change))
+        .get(CONFIG + "/default", leaderOnly.handler(ConfigRoutes::defaults))
+        .get(CONFIG + "/pd-server", leaderOnly.handler(ConfigRoutes::service))
+        .get(CONFIG + "/cluster-version", leaderOnly.handler(ConfigRoutes::clusterVersion))
+        .post(CONFIG + "/cluster-version", leaderOnly.handler(ConfigRoutes::changeClusterVersion));
     section(router, "schedule", "schedule", "The config is updated.");
     section(router, "replicate", "replication", "The config is updated.");
     section(
@@ -42,27 +42,27 @@ public final class ConfigRoutes {
   }
 
   /** Adds the routes of one section. */
-  private void section(Router router, String page, String section, String done) {
+  private void section(Router router, String page, String section, String successMessage) {
     router
         .get(
             CONFIG + "/" + page,
-            leading.handler((session, request) ->
+            leaderOnly.handler((session, request) ->
                 HttpResponse.json(
-                    shown(session.config().current()).getOrDefault(section, Map.of()))))
+                    toJson(session.config().current()).getOrDefault(section, Map.of()))))
         .post(
             CONFIG + "/" + page,
-            leading.handler((session, request) -> {
+            leaderOnly.handler((session, request) -> {
               Map<String, Object> items = Body.object(request);
               if (section.equals("replication-mode")) {
                 items.remove("set"); // Ignored, as in PD. TiUP sends it in rolling restarts.
               }
               session.config().change(Map.of(section, items));
-              return HttpResponse.json(done);
+              return HttpResponse.json(successMessage);
             }));
   }
 
   /** The settings, plus the derived items that tools expect. */
-  static Map<String, Object> shown(PdConfig config) {
+  static Map<String, Object> toJson(PdConfig config) {
     Map<String, Object> json = config.toMap();
     section(json, "schedule")
         .put("max-merge-region-keys", config.schedule().effectiveMaxMergeRegionKeys());
@@ -76,24 +76,24 @@ public final class ConfigRoutes {
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
-    Map<String, Object> json = shown(session.config().current());
+    Map<String, Object> json = toJson(session.config().current());
     json.put(VERSION, version(session));
     return HttpResponse.json(json);
   }
 
   private static HttpResponse defaults(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(shown(PdConfig.DEFAULT));
+    return HttpResponse.json(toJson(PdConfig.DEFAULT));
   }
 
   private static HttpResponse service(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(shown(session.config().current()).getOrDefault("pd-server", Map.of()));
+    return HttpResponse.json(toJson(session.config().current()).getOrDefault("pd-server", Map.of()));
   }
 
   private static HttpResponse change(LeaderSession session, HttpRequest request) {
     Map<String, Object> changes = Body.object(request);
     if (!request.queryParameter("ttlSecond", "").isEmpty()) {
       long seconds = request.longQueryParameter("ttlSecond", 0);
-      session.config().changeFor(changes, seconds);
+      session.config().changeWithTtl(changes, seconds);
       return HttpResponse.json(
           seconds == 0 ? "The ttl config is deleted." : "The ttl config is updated.");
     }

@@ -38,7 +38,7 @@ public final class DashboardRoutes {
   private static final long MAX_MINUTES = TimeUnit.DAYS.toMinutes(7);
 
   private final LeaderCycle cycle;
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
   private final Clock clock;
   private final ServerPages servers;
   private final String member;
@@ -48,9 +48,9 @@ public final class DashboardRoutes {
    * @param member the name of this member
    */
   public DashboardRoutes(
-      LeaderCycle cycle, Leading leading, Clock clock, ServerPages servers, String member) {
+      LeaderCycle cycle, LeaderOnlyHandlers leaderOnly, Clock clock, ServerPages servers, String member) {
     this.cycle = cycle;
-    this.leading = leading;
+    this.leaderOnly = leaderOnly;
     this.clock = clock;
     this.servers = servers;
     this.member = member;
@@ -64,14 +64,14 @@ public final class DashboardRoutes {
     DashboardFiles.addTo(router, links);
     router
         .get(API + "/about", this::about)
-        .get(API + "/health", leading.handler(DashboardRoutes::health))
-        .get(API + "/heat", leading.scan(this::heat))
-        .get(API + "/settings", leading.handler(DashboardRoutes::settings))
+        .get(API + "/health", leaderOnly.handler(DashboardRoutes::health))
+        .get(API + "/heat", leaderOnly.scan(this::heat))
+        .get(API + "/settings", leaderOnly.handler(DashboardRoutes::settings))
         // Not a method reference, which would load Logback in programs that use another logging
         // backend.
         .get(API + "/logs", new LogPage(() -> Logging.file()))
-        .get(API + "/stores/{id}/{page}", leading.handler(servers::ofStore))
-        .get(API + "/members/{name}/{page}", servers::ofMember);
+        .get(API + "/stores/{id}/{page}", leaderOnly.handler(servers::proxyToStore))
+        .get(API + "/members/{name}/{page}", servers::proxyToMember);
   }
 
   /** Identifies this member. */
@@ -90,7 +90,7 @@ public final class DashboardRoutes {
     String label = request.queryParameter("kind", Traffic.WRITTEN_BYTES.label());
     Traffic kind =
         Arrays.stream(Traffic.values())
-            .filter(one -> one.label().equals(label))
+            .filter(traffic -> traffic.label().equals(label))
             .findAny()
             .orElseThrow(() -> new HttpException(400, "kind: unknown traffic type " + label));
     long minutes = Math.clamp(request.longQueryParameter("minutes", 60), 1, MAX_MINUTES);
@@ -118,7 +118,7 @@ public final class DashboardRoutes {
         .toMap()
         .forEach((key, value) -> {
           if (value instanceof Map<?, ?> section) {
-            section.forEach((item, inside) -> values.put(key + "." + item, inside));
+            section.forEach((item, itemValue) -> values.put(key + "." + item, itemValue));
           } else {
             values.put(key, value);
           }

@@ -38,7 +38,7 @@ public final class HotHistoryRoutes {
     if (from > to) {
       throw new HttpException(400, "start_time is after end_time");
     }
-    Predicate<HotRecord> wanted =
+    Predicate<HotRecord> matcher =
         filter(body, "region_ids", HotRecord::regionId)
             .and(filter(body, "store_ids", HotRecord::storeId))
             .and(filter(body, "peer_ids", HotRecord::peerId))
@@ -47,7 +47,7 @@ public final class HotHistoryRoutes {
             .and(filter(body, "hot_region_type", HotRecord::kind));
     return HttpResponse.streamedJson(json -> {
       json.writeStartObject().writeArrayPropertyStart("history_hot_region");
-      history.find(from, to, wanted).forEachOrdered(record -> json.writePOJO(record.toJson()));
+      history.find(from, to, matcher).forEachOrdered(record -> json.writePOJO(record.toJson()));
       json.writeEndArray().writeEndObject();
     });
   }

@@ -21,50 +21,50 @@ import java.util.Map;
 public final class HotRoutes {
   private static final String HOTSPOT = "/pd/api/v1/hotspot";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public HotRoutes(Leading leading) {
-    this.leading = leading;
+  public HotRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
         .get(
             HOTSPOT + "/regions/read",
-            leading.scan((session, request) -> regions(session, request, HotKind.READ)))
+            leaderOnly.scan((session, request) -> regions(session, request, HotKind.READ)))
         .get(
             HOTSPOT + "/regions/write",
-            leading.scan((session, request) -> regions(session, request, HotKind.WRITE)))
-        .get(HOTSPOT + "/buckets", leading.scan(HotRoutes::buckets))
-        .get(HOTSPOT + "/stores", leading.handler(HotRoutes::stores));
+            leaderOnly.scan((session, request) -> regions(session, request, HotKind.WRITE)))
+        .get(HOTSPOT + "/buckets", leaderOnly.scan(HotRoutes::buckets))
+        .get(HOTSPOT + "/stores", leaderOnly.handler(HotRoutes::stores));
   }
 
   private static HttpResponse regions(LeaderSession session, HttpRequest request, HotKind kind) {
-    List<String> wanted = request.query().getOrDefault("store_id", List.of());
+    List<String> storeIds = request.query().getOrDefault("store_id", List.of());
     var cluster = session.cluster();
     Map<String, Object> json =
         cluster.schedule(coordinator -> {
-          Map<String, Object> both = new LinkedHashMap<>();
+          Map<String, Object> result = new LinkedHashMap<>();
           Map<String, Object> asPeer = new LinkedHashMap<>();
           Map<String, Object> asLeader = new LinkedHashMap<>();
           for (StoreInfo store : cluster.image().liveStores()) {
             String id = String.valueOf(store.id());
-            if (wanted.isEmpty() || wanted.contains(id)) {
-              asPeer.put(id, ofStore(coordinator.hot(), kind, store.id(), false));
-              asLeader.put(id, ofStore(coordinator.hot(), kind, store.id(), true));
+            if (storeIds.isEmpty() || storeIds.contains(id)) {
+              asPeer.put(id, storeStats(coordinator.hot(), kind, store.id(), false));
+              asLeader.put(id, storeStats(coordinator.hot(), kind, store.id(), true));
             }
           }
-          both.put("as_peer", asPeer);
-          both.put("as_leader", asLeader);
-          return both;
+          result.put("as_peer", asPeer);
+          result.put("as_leader", asLeader);
+          return result;
         });
     return Json.streamed(json);
   }
 
-  private static Map<String, Object> ofStore(
+  private static Map<String, Object> storeStats(
       HotPeers hot, HotKind kind, long storeId, boolean leadersOnly) {
-    Load store = hot.reported(kind, storeId);
-    Load total = hot.carried(kind, storeId, leadersOnly);
+    Load store = hot.reportedLoad(kind, storeId);
+    Load total = hot.hotPeerLoad(kind, storeId, leadersOnly);
     List<HotPeer> peers =
         hot.onStore(kind, storeId).stream().filter(peer -> !leadersOnly || peer.leader()).toList();
     Map<String, Object> json = new LinkedHashMap<>();
@@ -101,7 +101,7 @@ public final class HotRoutes {
     long degree = cluster.image().config().schedule().hotRegionCacheHitsThreshold();
     Map<String, Object> json = new LinkedHashMap<>();
     cluster
-        .schedule(coordinator -> coordinator.hotBuckets().atLeast(degree, regions))
+        .schedule(coordinator -> coordinator.hotBuckets().withMinDegree(degree, regions))
         .forEach((region, hot) ->
             json.put(String.valueOf(region), Lists.transform(hot, HotRoutes::bucket)));
     return Json.streamed(json);
@@ -150,7 +150,7 @@ public final class HotRoutes {
     Map<String, Object> rates = new LinkedHashMap<>();
     for (StoreInfo store : session.cluster().image().liveStores()) {
       rates.put(
-          String.valueOf(store.id()), Json.number(hot.reported(kind, store.id()).of(dimension)));
+          String.valueOf(store.id()), Json.number(hot.reportedLoad(kind, store.id()).of(dimension)));
     }
     return rates;
   }

@@ -32,7 +32,7 @@ import tools.jackson.core.JsonGenerator;
 
 /** The JSON formats of PD's API. Fields that TiKV's PD omits when zero are omitted here too. */
 public final class Json {
-  private static final double WHOLE_MAX = 1e15;
+  private static final double MAX_INTEGER = 1e15;
 
   private Json() {}
 
@@ -43,13 +43,13 @@ public final class Json {
 
   /** Formats as Go does: integers have no fraction, and ordinary magnitudes no exponent. */
   public static Object number(double value) {
-    if (value == Math.rint(value) && Math.abs(value) < WHOLE_MAX) {
+    if (value == Math.rint(value) && Math.abs(value) < MAX_INTEGER) {
       return (long) value;
     }
     return Double.isFinite(value) ? new BigDecimal(Double.toString(value)) : (Object) value;
   }
 
-  private static void optional(Map<String, Object> into, String key, Object value) {
+  private static void putIfNonZero(Map<String, Object> json, String key, Object value) {
     boolean absent =
         value.equals(0)
             || value.equals(0L)
@@ -57,7 +57,7 @@ public final class Json {
             || value.equals(false)
             || (value instanceof List<?> list && list.isEmpty());
     if (!absent) {
-      into.put(key, value);
+      json.put(key, value);
     }
   }
 
@@ -67,10 +67,10 @@ public final class Json {
     json.put("member_id", id(member.getMemberId()));
     json.put("peer_urls", List.copyOf(member.getPeerUrlsList()));
     json.put("client_urls", List.copyOf(member.getClientUrlsList()));
-    optional(json, "leader_priority", member.getLeaderPriority());
-    optional(json, "deploy_path", member.getDeployPath());
-    optional(json, "binary_version", member.getBinaryVersion());
-    optional(json, "git_hash", member.getGitHash());
+    putIfNonZero(json, "leader_priority", member.getLeaderPriority());
+    putIfNonZero(json, "deploy_path", member.getDeployPath());
+    putIfNonZero(json, "binary_version", member.getBinaryVersion());
+    putIfNonZero(json, "git_hash", member.getGitHash());
     return json;
   }
 
@@ -86,7 +86,7 @@ public final class Json {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", id(meta.getId()));
     json.put("address", meta.getAddress());
-    optional(json, "state", meta.getStateValue());
+    putIfNonZero(json, "state", meta.getStateValue());
     List<Object> labels = new ArrayList<>();
     for (StoreLabel label : meta.getLabelsList()) {
       Map<String, Object> pair = new LinkedHashMap<>();
@@ -94,16 +94,16 @@ public final class Json {
       pair.put("value", label.getValue());
       labels.add(pair);
     }
-    optional(json, "labels", labels);
+    putIfNonZero(json, "labels", labels);
     json.put("version", meta.getVersion());
-    optional(json, "peer_address", meta.getPeerAddress());
-    optional(json, "status_address", meta.getStatusAddress());
-    optional(json, "git_hash", meta.getGitHash());
-    optional(json, "start_timestamp", meta.getStartTimestamp());
-    optional(json, "deploy_path", meta.getDeployPath());
-    optional(json, "last_heartbeat", meta.getLastHeartbeat());
-    optional(json, "physically_destroyed", meta.getPhysicallyDestroyed());
-    optional(json, "node_state", meta.getNodeStateValue());
+    putIfNonZero(json, "peer_address", meta.getPeerAddress());
+    putIfNonZero(json, "status_address", meta.getStatusAddress());
+    putIfNonZero(json, "git_hash", meta.getGitHash());
+    putIfNonZero(json, "start_timestamp", meta.getStartTimestamp());
+    putIfNonZero(json, "deploy_path", meta.getDeployPath());
+    putIfNonZero(json, "last_heartbeat", meta.getLastHeartbeat());
+    putIfNonZero(json, "physically_destroyed", meta.getPhysicallyDestroyed());
+    putIfNonZero(json, "node_state", meta.getNodeStateValue());
     long maxDown = image.config().schedule().maxStoreDownTime().duration().toNanos();
     json.put("state_name", store.stateName(image.nowNanos(), maxDown));
     return json;
@@ -111,28 +111,28 @@ public final class Json {
 
   private static Map<String, Object> storeStatus(StoreInfo store, ClusterImage image) {
     StoreStats stats = store.stats();
-    StoreRegions held = image.regions().onStore(store.id());
+    StoreRegions regions = image.regions().onStore(store.id());
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("capacity", Texts.bytes(stats.getCapacity()));
     json.put("available", Texts.bytes(stats.getAvailable()));
     json.put("used_size", Texts.bytes(stats.getUsedSize()));
-    json.put("leader_count", held.leaderCount());
+    json.put("leader_count", regions.leaderCount());
     json.put("leader_weight", number(store.settings().leaderWeight()));
     json.put(
-        "leader_score", number(StoreScores.leaderScore(store, held, image.config().schedule(), 0)));
-    json.put("leader_size", held.leaderSizeMib());
-    json.put("region_count", held.regionCount());
+        "leader_score", number(StoreScores.leaderScore(store, regions, image.config().schedule(), 0)));
+    json.put("leader_size", regions.leaderSizeMib());
+    json.put("region_count", regions.regionCount());
     json.put("region_weight", number(store.settings().regionWeight()));
     json.put(
-        "region_score", number(StoreScores.regionScore(store, held, image.config().schedule(), 0)));
-    json.put("region_size", held.regionSizeMib());
-    optional(json, "learner_count", held.learners().size());
-    optional(json, "witness_count", held.witnesses());
-    optional(json, "pending_peer_count", held.pending().size());
-    optional(json, "slow_score", stats.getSlowScore());
-    optional(json, "sending_snap_count", stats.getSendingSnapCount());
-    optional(json, "receiving_snap_count", stats.getReceivingSnapCount());
-    optional(json, "is_busy", stats.getIsBusy());
+        "region_score", number(StoreScores.regionScore(store, regions, image.config().schedule(), 0)));
+    json.put("region_size", regions.regionSizeMib());
+    putIfNonZero(json, "learner_count", regions.learners().size());
+    putIfNonZero(json, "witness_count", regions.witnesses());
+    putIfNonZero(json, "pending_peer_count", regions.pending().size());
+    putIfNonZero(json, "slow_score", stats.getSlowScore());
+    putIfNonZero(json, "sending_snap_count", stats.getSendingSnapCount());
+    putIfNonZero(json, "receiving_snap_count", stats.getReceivingSnapCount());
+    putIfNonZero(json, "is_busy", stats.getIsBusy());
     long startSeconds = store.meta().getStartTimestamp();
     long lastHeartbeatNanos = store.meta().getLastHeartbeat();
     if (startSeconds > 0) {
@@ -152,10 +152,10 @@ public final class Json {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", id(peer.getId()));
     json.put("store_id", id(peer.getStoreId()));
-    optional(json, "role", peer.getRoleValue());
+    putIfNonZero(json, "role", peer.getRoleValue());
     json.put("role_name", peer.getRole().name());
-    optional(json, "is_learner", peer.getRole() == PeerRole.Learner);
-    optional(json, "is_witness", peer.getIsWitness());
+    putIfNonZero(json, "is_learner", peer.getRole() == PeerRole.Learner);
+    putIfNonZero(json, "is_witness", peer.getIsWitness());
     return json;
   }
 
@@ -170,8 +170,8 @@ public final class Json {
     json.put("epoch", epoch);
     json.put("peers", region.peers().stream().map(Json::peer).toList());
     json.put("leader", peer(region.leaderHint()));
-    optional(json, "down_peers", region.downPeers().stream().map(Json::downPeer).toList());
-    optional(json, "pending_peers", region.pendingPeers().stream().map(Json::peer).toList());
+    putIfNonZero(json, "down_peers", region.downPeers().stream().map(Json::downPeer).toList());
+    putIfNonZero(json, "pending_peers", region.pendingPeers().stream().map(Json::peer).toList());
     RegionFlow flow = region.flow();
     json.put("cpu_usage", flow.cpuPercent());
     json.put("written_bytes", flow.bytesWritten());

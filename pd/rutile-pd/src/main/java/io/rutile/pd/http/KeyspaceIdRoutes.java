@@ -15,16 +15,16 @@ import java.util.Map;
 public final class KeyspaceIdRoutes {
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public KeyspaceIdRoutes(Leading leading) {
-    this.leading = leading;
+  public KeyspaceIdRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .post(KEYSPACES + "/id", leading.handler(KeyspaceIdRoutes::create))
-        .post(KEYSPACES + "/reserve", leading.handler(KeyspaceIdRoutes::reserve));
+        .post(KEYSPACES + "/id", leaderOnly.handler(KeyspaceIdRoutes::create))
+        .post(KEYSPACES + "/reserve", leaderOnly.handler(KeyspaceIdRoutes::reserve));
   }
 
   /**
@@ -33,8 +33,8 @@ public final class KeyspaceIdRoutes {
   private static HttpResponse create(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     Map<String, String> config = new LinkedHashMap<>();
-    if (body.get("config") instanceof Map<?, ?> given) {
-      given.forEach((key, value) -> config.put(String.valueOf(key), String.valueOf(value)));
+    if (body.get("config") instanceof Map<?, ?> requested) {
+      requested.forEach((key, value) -> config.put(String.valueOf(key), String.valueOf(value)));
     }
     return HttpResponse.json(
         Json.keyspace(
@@ -44,7 +44,7 @@ public final class KeyspaceIdRoutes {
   /** Reserves all keyspace IDs up to the given one, so that PD allocates only higher IDs. */
   private static HttpResponse reserve(LeaderSession session, HttpRequest request) {
     int id = id(Body.object(request));
-    session.keyspaces().skipTo(id);
+    session.keyspaces().reserveUpTo(id);
     return HttpResponse.json(Map.of("id", id));
   }
 

@@ -51,7 +51,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
 
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
-  private static final long FETCH_BYTES_MAX = 8 << 20;
+  private static final long MAX_FETCH_BYTES = 8 << 20;
 
   /** Limits forwarded requests, because each has its own connection and buffers. */
   private final Semaphore inFlight = new Semaphore(512);
@@ -167,25 +167,25 @@ public final class LeaderRedirect implements AutoCloseable {
    * @throws IOException if it does not respond
    */
   HttpResponse send(java.net.http.HttpRequest request) throws IOException, InterruptedException {
-    java.net.http.HttpResponse<InputStream> answer;
+    java.net.http.HttpResponse<InputStream> response;
     if (!inFlight.tryAcquire()) {
       throw new HttpException(503, "too many forwarded requests in flight; retry later");
     }
     try {
-      answer = client().send(request, BodyHandlers.ofInputStream());
+      response = client().send(request, BodyHandlers.ofInputStream());
     } finally {
       inFlight.release();
     }
     Map<String, String> headers = new HashMap<>();
     headers.put("content-type", "application/octet-stream");
     for (String name : RESPONSE_HEADERS) {
-      answer.headers().firstValue(name).ifPresent(value -> headers.put(name, value));
+      response.headers().firstValue(name).ifPresent(value -> headers.put(name, value));
     }
     return HttpResponse.streamed(
-        answer.statusCode(),
+        response.statusCode(),
         headers,
         out -> {
-          try (InputStream body = answer.body()) {
+          try (InputStream body = response.body()) {
             body.transferTo(out);
           }
         });
@@ -198,10 +198,10 @@ public final class LeaderRedirect implements AutoCloseable {
       var exchange =
           client()
               .sendAsync(
-                  request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), FETCH_BYTES_MAX));
+                  request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_FETCH_BYTES));
       // The request's own timeout would not cover a server that freezes while sending the body.
       return exchange
-          .thenApply(answer -> new Fetcher.Reply(answer.statusCode(), answer.body()))
+          .thenApply(response -> new Fetcher.Reply(response.statusCode(), response.body()))
           .orTimeout(FETCH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .whenComplete((_, _) -> exchange.cancel(true));
     } catch (IOException | IllegalArgumentException e) {
@@ -210,13 +210,13 @@ public final class LeaderRedirect implements AutoCloseable {
   }
 
   /** Whether the member responds to a ping. */
-  public boolean answers(Member member) {
+  public boolean isReachable(Member member) {
     if (member.getClientUrlsCount() == 0) {
       return false;
     }
     try {
-      URI page = HostPort.httpUri(member.getClientUrls(0) + "/pd/api/v1/ping");
-      var ping = java.net.http.HttpRequest.newBuilder(page).timeout(PING_TIMEOUT).build();
+      URI pingUri = HostPort.httpUri(member.getClientUrls(0) + "/pd/api/v1/ping");
+      var ping = java.net.http.HttpRequest.newBuilder(pingUri).timeout(PING_TIMEOUT).build();
       return client().send(ping, BodyHandlers.discarding()).statusCode() == 200;
     } catch (IOException e) {
       return false;

@@ -16,36 +16,36 @@ import java.util.function.Predicate;
 public final class LeadershipRoutes {
   private static final String V1 = "/pd/api/v1";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public LeadershipRoutes(Leading leading) {
-    this.leading = leading;
+  public LeadershipRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .delete(V1 + "/members/name/{name}", leading.handler(LeadershipRoutes::removeByName))
-        .delete(V1 + "/members/id/{id}", leading.handler(LeadershipRoutes::removeById))
-        .post(V1 + "/members/name/{name}", leading.handler(LeadershipRoutes::change))
-        .post(V1 + "/leader/resign", leading.handler(LeadershipRoutes::resign))
-        .post(V1 + "/leader/transfer/{name}", leading.handler(LeadershipRoutes::transfer));
+        .delete(V1 + "/members/name/{name}", leaderOnly.handler(LeadershipRoutes::removeByName))
+        .delete(V1 + "/members/id/{id}", leaderOnly.handler(LeadershipRoutes::removeById))
+        .post(V1 + "/members/name/{name}", leaderOnly.handler(LeadershipRoutes::setLeaderPriority))
+        .post(V1 + "/leader/resign", leaderOnly.handler(LeadershipRoutes::resign))
+        .post(V1 + "/leader/transfer/{name}", leaderOnly.handler(LeadershipRoutes::transfer));
   }
 
   private static MemberRecord member(
-      LeaderSession session, String asked, Predicate<MemberRecord> wanted) {
+      LeaderSession session, String nameOrId, Predicate<MemberRecord> matcher) {
     return session.meta().store().members().stream()
-        .filter(wanted)
+        .filter(matcher)
         .findFirst()
-        .orElseThrow(() -> new HttpException(404, "not found, pd: " + asked));
+        .orElseThrow(() -> new HttpException(404, "not found, pd: " + nameOrId));
   }
 
-  private static MemberRecord named(LeaderSession session, HttpRequest request) {
+  private static MemberRecord memberByName(LeaderSession session, HttpRequest request) {
     String name = request.pathParameter("name");
     return member(session, name, member -> member.getName().equals(name));
   }
 
   private static HttpResponse removeByName(LeaderSession session, HttpRequest request) {
-    return remove(session, named(session, request), request.pathParameter("name"));
+    return remove(session, memberByName(session, request), request.pathParameter("name"));
   }
 
   private static HttpResponse removeById(LeaderSession session, HttpRequest request) {
@@ -59,13 +59,13 @@ public final class LeadershipRoutes {
     return remove(session, member(session, text, member -> member.getId() == id), text);
   }
 
-  private static HttpResponse remove(LeaderSession session, MemberRecord member, String asked) {
+  private static HttpResponse remove(LeaderSession session, MemberRecord member, String nameOrId) {
     MetaKv.await(session.meta().store().removeMember(member.getId()));
-    return HttpResponse.json("removed, pd: " + asked);
+    return HttpResponse.json("removed, pd: " + nameOrId);
   }
 
-  private static HttpResponse change(LeaderSession session, HttpRequest request) {
-    MemberRecord member = named(session, request);
+  private static HttpResponse setLeaderPriority(LeaderSession session, HttpRequest request) {
+    MemberRecord member = memberByName(session, request);
     Map<String, Object> body = Body.object(request);
     for (Map.Entry<String, Object> property : body.entrySet()) {
       if (!property.getKey().equals("leader-priority")) {
@@ -90,7 +90,7 @@ public final class LeadershipRoutes {
   }
 
   private static HttpResponse transfer(LeaderSession session, HttpRequest request) {
-    session.meta().store().transferLeadership(named(session, request).getId());
+    session.meta().store().transferLeadership(memberByName(session, request).getId());
     return HttpResponse.json("The transfer command is submitted.");
   }
 }

@@ -50,18 +50,18 @@ public final class MemberRoutes {
     this.startSeconds = startSeconds;
   }
 
-  public void addTo(Router router, Leading leading) {
-    HttpHandler health = leading.unlessFollowerAllowed(this::health);
+  public void addTo(Router router, LeaderOnlyHandlers leaderOnly) {
+    HttpHandler health = leaderOnly.unlessFollowerAllowed(this::health);
     router
         .get(V1 + "/version", request -> HttpResponse.json(Map.of("version", members.version())))
         .get(V1 + "/status", this::status)
         .get(V1 + "/ping", request -> HttpResponse.text(200, ""))
-        .get("/pd/ping", request -> ping(leading, request))
+        .get("/pd/ping", request -> ping(leaderOnly, request))
         .get(V1 + "/health", health)
         .get("/pd/health", health)
         .get("/health", request -> HttpResponse.json(Map.of("health", "true")))
-        .get(V1 + "/members", leading.unlessFollowerAllowed(this::members))
-        .get(V1 + "/leader", request -> HttpResponse.json(Json.member(leader(leading, request))))
+        .get(V1 + "/members", leaderOnly.unlessFollowerAllowed(this::members))
+        .get(V1 + "/leader", request -> HttpResponse.json(Json.member(leader(leaderOnly, request))))
         .get("/pd/api/v2/ready", this::ready)
         .get("/pd/api/v2/readyz", this::ready)
         .post(V1 + "/admin/log", MemberRoutes::setLogLevel)
@@ -127,7 +127,7 @@ public final class MemberRoutes {
     if (leader != null) {
       json.put("leader", Json.member(leader));
       json.put("etcd_leader", Json.member(leader));
-    } else if (!Leading.allowsFollower(request)) {
+    } else if (!LeaderOnlyHandlers.allowsFollower(request)) {
       // Leadership was lost just now. TiDB Operator 2 crashes on a list without a leader.
       throw LeaderRedirect.noLeader();
     }
@@ -135,13 +135,13 @@ public final class MemberRoutes {
   }
 
   /** Succeeds once there is a leader. TiUP waits for this before it restarts the next member. */
-  private HttpResponse ping(Leading leading, HttpRequest request) {
-    leader(leading, request);
+  private HttpResponse ping(LeaderOnlyHandlers leaderOnly, HttpRequest request) {
+    leader(leaderOnly, request);
     return HttpResponse.text(200, "");
   }
 
-  private Member leader(Leading leading, HttpRequest request) {
-    leading.awaitElection(request);
+  private Member leader(LeaderOnlyHandlers leaderOnly, HttpRequest request) {
+    leaderOnly.awaitElection(request);
     Member leader = members.leader();
     if (leader == null) {
       throw LeaderRedirect.noLeader();

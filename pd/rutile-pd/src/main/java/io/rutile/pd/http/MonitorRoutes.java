@@ -32,15 +32,15 @@ public final class MonitorRoutes {
    */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final long EVENTS_DEFAULT = 200;
+  private static final long DEFAULT_EVENT_LIMIT = 200;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
   private final Monitor monitor;
   private final MetaKv meta;
   private final Clock clock;
 
-  public MonitorRoutes(Leading leading, Monitor monitor, MetaKv meta, Clock clock) {
-    this.leading = leading;
+  public MonitorRoutes(LeaderOnlyHandlers leaderOnly, Monitor monitor, MetaKv meta, Clock clock) {
+    this.leaderOnly = leaderOnly;
     this.monitor = monitor;
     this.meta = meta;
     this.clock = clock;
@@ -49,22 +49,22 @@ public final class MonitorRoutes {
   public void addTo(Router router) {
     router
         .get(API + "/findings", findings())
-        .get(API + "/findings/{kind}/regions", leading.handler(this::regions))
+        .get(API + "/findings/{kind}/regions", leaderOnly.handler(this::regions))
         .get(API + "/events", this::events)
         .get(
             LoadHistory.PATH,
-            leading.handler(
+            leaderOnly.handler(
                 (session, request) -> monitor.history(session).page(request, clock.wallMillis())))
         .get(
             API + "/log-backup",
-            leading.handler(
+            leaderOnly.handler(
                 (session, _) -> DashboardJson.response(LogBackupTask.readAll(session.meta()))));
   }
 
   /** Reports a missing leader as a finding, not as an error. */
   private HttpHandler findings() {
     HttpHandler fromLeader =
-        leading.handler(
+        leaderOnly.handler(
             (session, _) -> DashboardJson.response(monitor.diagnosis(session)), LEADER_TIMEOUT);
     return request -> {
       try {
@@ -99,7 +99,7 @@ public final class MonitorRoutes {
     return DashboardJson.response(
         Timeline.read(meta).stream()
             .filter(event -> types.isEmpty() || types.contains(event.type()))
-            .limit(Math.max(0, request.longQueryParameter("limit", EVENTS_DEFAULT)))
+            .limit(Math.max(0, request.longQueryParameter("limit", DEFAULT_EVENT_LIMIT)))
             .toList());
   }
 }

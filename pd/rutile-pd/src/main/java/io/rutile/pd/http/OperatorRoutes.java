@@ -26,31 +26,31 @@ import java.util.function.Predicate;
 public final class OperatorRoutes {
   private static final String OPERATORS = "/pd/api/v1/operators";
 
-  private static final int PAGE = 1024;
+  private static final int PAGE_SIZE = 1024;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
   private final Clock clock;
 
-  public OperatorRoutes(Leading leading, Clock clock) {
-    this.leading = leading;
+  public OperatorRoutes(LeaderOnlyHandlers leaderOnly, Clock clock) {
+    this.leaderOnly = leaderOnly;
     this.clock = clock;
   }
 
   public void addTo(Router router) {
     router
-        .get(OPERATORS, leading.scan(OperatorRoutes::all))
-        .post(OPERATORS, leading.handler(OperatorRoutes::add))
-        .delete(OPERATORS, leading.handler(OperatorRoutes::removeAll))
-        .get(OPERATORS + "/records", leading.scan(this::records))
-        .get(OPERATORS + "/{region}", leading.handler(OperatorRoutes::one))
-        .delete(OPERATORS + "/{region}", leading.handler(OperatorRoutes::remove));
+        .get(OPERATORS, leaderOnly.scan(OperatorRoutes::all))
+        .post(OPERATORS, leaderOnly.handler(OperatorRoutes::add))
+        .delete(OPERATORS, leaderOnly.handler(OperatorRoutes::removeAll))
+        .get(OPERATORS + "/records", leaderOnly.scan(this::records))
+        .get(OPERATORS + "/{region}", leaderOnly.handler(OperatorRoutes::get))
+        .delete(OPERATORS + "/{region}", leaderOnly.handler(OperatorRoutes::remove));
   }
 
   private static String describe(Operator operator, long nowNanos) {
     return operator + " running for " + operator.runningMillis(nowNanos) + "ms";
   }
 
-  private static Map<String, Object> object(Operator operator, long nowNanos) {
+  private static Map<String, Object> toJson(Operator operator, long nowNanos) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("desc", operator.description());
     json.put("region_id", operator.regionId());
@@ -69,34 +69,34 @@ public final class OperatorRoutes {
     return request.query().containsKey("object");
   }
 
-  private static Object shape(Operator operator, long nowNanos, boolean object) {
-    return object ? object(operator, nowNanos) : describe(operator, nowNanos);
+  private static Object format(Operator operator, long nowNanos, boolean asObject) {
+    return asObject ? toJson(operator, nowNanos) : describe(operator, nowNanos);
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
     List<String> kinds = request.query().getOrDefault("kind", List.of());
-    Predicate<Operator> wanted =
+    Predicate<Operator> matcher =
         operator ->
             kinds.isEmpty()
                 || kinds.contains(operator.kind().wireName())
                 || kinds.contains(operator.description());
-    boolean objects = asObjects(request);
+    boolean asObjects = asObjects(request);
     Cluster cluster = session.cluster();
     List<Operator> all =
         cluster.schedule(
-            coordinator -> coordinator.operators().all().stream().filter(wanted).toList());
+            coordinator -> coordinator.operators().all().stream().filter(matcher).toList());
     List<List<Object>> pages =
-        Lists.transform(Lists.partition(all, PAGE), page -> shapePage(cluster, page, objects));
+        Lists.transform(Lists.partition(all, PAGE_SIZE), page -> formatPage(cluster, page, asObjects));
     return Json.streamed(Iterables.concat(pages).iterator());
   }
 
   /**
    * Formats one page of operators on the cluster loop, which is the only thread that may read them.
    */
-  private static List<Object> shapePage(Cluster cluster, List<Operator> page, boolean objects) {
+  private static List<Object> formatPage(Cluster cluster, List<Operator> page, boolean asObjects) {
     return cluster.schedule(_ ->
         page.stream()
-            .map(operator -> shape(operator, cluster.image().nowNanos(), objects))
+            .map(operator -> format(operator, cluster.image().nowNanos(), asObjects))
             .toList());
   }
 
@@ -106,7 +106,7 @@ public final class OperatorRoutes {
         cluster.schedule(coordinator -> {
           List<Object> records = new ArrayList<>();
           for (Operator operator : coordinator.operators().ended()) {
-            Map<String, Object> json = object(operator, cluster.image().nowNanos());
+            Map<String, Object> json = toJson(operator, cluster.image().nowNanos());
             long agoNanos = clock.monotonicNanos() - operator.endNanos();
             json.put("end_time_ms", clock.wallMillis() - TimeUnit.NANOSECONDS.toMillis(agoNanos));
             records.add(json);
@@ -115,17 +115,17 @@ public final class OperatorRoutes {
         }));
   }
 
-  private static HttpResponse one(LeaderSession session, HttpRequest request) {
+  private static HttpResponse get(LeaderSession session, HttpRequest request) {
     long region = request.longPathParameter("region");
     Cluster cluster = session.cluster();
-    boolean objects = asObjects(request);
+    boolean asObjects = asObjects(request);
     return HttpResponse.json(
         cluster.schedule(coordinator -> {
           Operator operator = coordinator.operators().latest(region);
           if (operator == null) {
             throw new HttpException(404, "operator not found");
           }
-          return shape(operator, cluster.image().nowNanos(), objects);
+          return format(operator, cluster.image().nowNanos(), asObjects);
         }));
   }
 
@@ -158,15 +158,15 @@ public final class OperatorRoutes {
 
   private static HttpResponse add(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
-    AdminOperators.Order order = order(body);
-    Optional<String> refusal = session.cluster().submit(order);
-    if (refusal.isPresent()) {
-      throw ClusterException.unknown(refusal.get());
+    AdminOperators.Request operatorRequest = parseRequest(body);
+    Optional<String> rejection = session.cluster().submit(operatorRequest);
+    if (rejection.isPresent()) {
+      throw ClusterException.unknown(rejection.get());
     }
     return HttpResponse.json("The operator is created.");
   }
 
-  private static AdminOperators.Order order(Map<String, Object> body) {
+  private static AdminOperators.Request parseRequest(Map<String, Object> body) {
     String name = Body.text(body, "name");
     return switch (name) {
       case "transfer-leader" ->
@@ -190,7 +190,7 @@ public final class OperatorRoutes {
           new AdminOperators.RemovePeer(
               Body.number(body, "region_id"), Body.number(body, "store_id"));
       case "remove-damaged-peers" ->
-          new AdminOperators.RemoveDamagedPeers(Body.number(body, "store_id"));
+          new AdminOperators.RemoveCorruptPeers(Body.number(body, "store_id"));
       case "merge-region" ->
           new AdminOperators.Merge(
               Body.number(body, "source_region_id"), Body.number(body, "target_region_id"));
@@ -211,8 +211,8 @@ public final class OperatorRoutes {
       throw new HttpException(400, key + " is missing");
     }
     List<Long> numbers = new ArrayList<>();
-    for (Object one : list) {
-      numbers.add(Body.number(Map.of(key, String.valueOf(one)), key));
+    for (Object element : list) {
+      numbers.add(Body.number(Map.of(key, String.valueOf(element)), key));
     }
     return numbers;
   }
@@ -220,11 +220,11 @@ public final class OperatorRoutes {
   private static List<byte[]> keys(Map<String, Object> body) {
     List<byte[]> keys = new ArrayList<>();
     if (body.get("keys") instanceof List<?> list) {
-      for (Object one : list) {
+      for (Object element : list) {
         try {
-          keys.add(HexFormat.of().parseHex(String.valueOf(one)));
+          keys.add(HexFormat.of().parseHex(String.valueOf(element)));
         } catch (IllegalArgumentException e) {
-          throw new HttpException(400, "split key is not hexadecimal: " + one);
+          throw new HttpException(400, "split key is not hexadecimal: " + element);
         }
       }
     }

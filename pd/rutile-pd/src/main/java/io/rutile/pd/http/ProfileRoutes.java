@@ -31,7 +31,7 @@ public final class ProfileRoutes implements AutoCloseable {
   private static final String PPROF = "/pd/api/v1/debug/pprof/";
 
   /** The default profile duration, the same as in Go. */
-  private static final long SECONDS_DEFAULT = 30;
+  private static final long DEFAULT_SECONDS = 30;
 
   private final LeaderCycle cycle;
   private final PdConfig initial;
@@ -60,7 +60,7 @@ public final class ProfileRoutes implements AutoCloseable {
 
   private HttpResponse profile(HttpRequest request, ProfileEvent event)
       throws InterruptedException {
-    return profiles.answer(request, event, SECONDS_DEFAULT, ProfilePages.Format.PPROF);
+    return profiles.answer(request, event, DEFAULT_SECONDS, ProfilePages.Format.PPROF);
   }
 
   /** Counts live objects by class. {@code go tool pprof} gets an allocation profile instead. */
@@ -75,9 +75,9 @@ public final class ProfileRoutes implements AutoCloseable {
     try (ZipOutputStream zip = new ZipOutputStream(bytes)) {
       add(zip, "goroutine", text(JvmReports.threads()));
       add(zip, "heap", text(JvmReports.liveClasses()));
-      long seconds = request.longQueryParameter("seconds", SECONDS_DEFAULT);
+      long seconds = request.longQueryParameter("seconds", DEFAULT_SECONDS);
       add(zip, "profile", profiles.take(request, ProfileEvent.CPU, seconds).pprof());
-      add(zip, "config", JsonMapper.shared().writeValueAsBytes(ConfigRoutes.shown(config())));
+      add(zip, "config", JsonMapper.shared().writeValueAsBytes(ConfigRoutes.toJson(config())));
       add(
           zip,
           "version",

@@ -22,22 +22,22 @@ public final class RegionLabelRoutes {
   private static final String LABEL = "/pd/api/v1/config/region-label";
   private static final String REGION = "/pd/api/v1/region/id/{id}";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public RegionLabelRoutes(Leading leading) {
-    this.leading = leading;
+  public RegionLabelRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(LABEL + "/rules", leading.scan(RegionLabelRoutes::all))
-        .route("PATCH", LABEL + "/rules", leading.handler(RegionLabelRoutes::patch))
-        .get(LABEL + "/rules/ids", leading.handler(RegionLabelRoutes::byIds))
-        .get(LABEL + "/rule/{id...}", leading.handler(RegionLabelRoutes::one))
-        .post(LABEL + "/rule", leading.handler(RegionLabelRoutes::put))
-        .delete(LABEL + "/rule/{id...}", leading.handler(RegionLabelRoutes::delete))
-        .get(REGION + "/labels", leading.scan(RegionLabelRoutes::ofRegion))
-        .get(REGION + "/label/{key}", leading.handler(RegionLabelRoutes::labelOfRegion));
+        .get(LABEL + "/rules", leaderOnly.scan(RegionLabelRoutes::all))
+        .route("PATCH", LABEL + "/rules", leaderOnly.handler(RegionLabelRoutes::patch))
+        .get(LABEL + "/rules/ids", leaderOnly.handler(RegionLabelRoutes::byIds))
+        .get(LABEL + "/rule/{id...}", leaderOnly.handler(RegionLabelRoutes::get))
+        .post(LABEL + "/rule", leaderOnly.handler(RegionLabelRoutes::put))
+        .delete(LABEL + "/rule/{id...}", leaderOnly.handler(RegionLabelRoutes::delete))
+        .get(REGION + "/labels", leaderOnly.scan(RegionLabelRoutes::ofRegion))
+        .get(REGION + "/label/{key}", leaderOnly.handler(RegionLabelRoutes::labelOfRegion));
   }
 
   private static RegionLabeler labeler(LeaderSession session) {
@@ -60,7 +60,7 @@ public final class RegionLabelRoutes {
     return Json.streamed(Lists.transform(found, RuleJson::label));
   }
 
-  private static HttpResponse one(LeaderSession session, HttpRequest request) {
+  private static HttpResponse get(LeaderSession session, HttpRequest request) {
     RegionLabelRule rule = labeler(session).current().rule(request.pathParameter("id"));
     if (rule == null) {
       throw new HttpException(404, "region label rule not found");
@@ -70,7 +70,7 @@ public final class RegionLabelRoutes {
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {
     RegionLabeler labeler = labeler(session);
-    labeler.change(List.of(labeler.parse(Body.object(checked(request)))), List.of());
+    labeler.change(List.of(labeler.parse(Body.object(rejectTypos(request)))), List.of());
     return HttpResponse.json("Update region label rule successfully.");
   }
 
@@ -84,14 +84,14 @@ public final class RegionLabelRoutes {
   }
 
   private static HttpResponse patch(LeaderSession session, HttpRequest request) {
-    Map<String, Object> body = Body.object(checked(request));
+    Map<String, Object> body = Body.object(rejectTypos(request));
     RegionLabeler labeler = labeler(session);
-    List<RegionLabelRule> sets = Body.objects(body, "sets").stream().map(labeler::parse).toList();
+    List<RegionLabelRule> rulesToSet = Body.objects(body, "sets").stream().map(labeler::parse).toList();
     List<String> deletes =
         body.get("deletes") instanceof List<?> ids
             ? ids.stream().map(String::valueOf).toList()
             : List.of();
-    labeler.change(sets, deletes);
+    labeler.change(rulesToSet, deletes);
     return HttpResponse.json("Update region label rules successfully.");
   }
 
@@ -120,7 +120,7 @@ public final class RegionLabelRoutes {
         labels(session, request).getOrDefault(request.pathParameter("key"), ""));
   }
 
-  private static HttpRequest checked(HttpRequest request) {
-    return Body.withoutTypos(request, UnknownField.OF_LABEL_RULES);
+  private static HttpRequest rejectTypos(HttpRequest request) {
+    return Body.rejectTypos(request, UnknownField.LABEL_RULE_FIELDS);
   }
 }

@@ -35,52 +35,52 @@ public final class RegionRoutes {
   /** The default bucket width of a histogram, in multiples of its minimum width. */
   private static final long DEFAULT_BOUND = 10;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public RegionRoutes(Leading leading) {
-    this.leading = leading;
+  public RegionRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(V1 + "/regions", leading.scan(RegionRoutes::all))
-        .get(V1 + "/regions/count", leading.handler(RegionRoutes::count))
-        .get(V1 + "/regions/key", leading.scan(RegionRoutes::scan))
-        .get(V1 + "/regions/store/{id}", leading.scan(RegionRoutes::ofStore))
-        .get(V1 + "/regions/sibling/{id}", leading.handler(RegionRoutes::siblings))
-        .get(V1 + "/region/id/{id}", leading.handler(RegionRoutes::byId))
-        .get(BY_KEY, leading.handler(RegionRoutes::byKey)) // the key is empty, or only slashes
-        .get(BY_KEY + "/{key...}", leading.handler(RegionRoutes::byKey))
-        .get(V1 + "/stats/region", leading.scan(RegionRoutes::statistics));
-    top(router, "writeflow", Comparator.comparingLong(region -> region.flow().bytesWritten()));
-    top(router, "readflow", Comparator.comparingLong(region -> region.flow().bytesRead()));
-    top(router, "size", Comparator.comparingLong(RegionInfo::sizeMib));
-    top(router, "keys", Comparator.comparingLong(region -> region.flow().keys()));
-    top(router, "confver", Comparator.comparingLong(region -> region.epoch().getConfVer()));
-    top(router, "version", Comparator.comparingLong(region -> region.epoch().getVersion()));
-    top(router, "cpu", Comparator.comparingLong(region -> region.flow().cpuPercent()));
-    top(
+        .get(V1 + "/regions", leaderOnly.scan(RegionRoutes::all))
+        .get(V1 + "/regions/count", leaderOnly.handler(RegionRoutes::count))
+        .get(V1 + "/regions/key", leaderOnly.scan(RegionRoutes::scan))
+        .get(V1 + "/regions/store/{id}", leaderOnly.scan(RegionRoutes::storeRegions))
+        .get(V1 + "/regions/sibling/{id}", leaderOnly.handler(RegionRoutes::siblings))
+        .get(V1 + "/region/id/{id}", leaderOnly.handler(RegionRoutes::byId))
+        .get(BY_KEY, leaderOnly.handler(RegionRoutes::byKey)) // the key is empty, or only slashes
+        .get(BY_KEY + "/{key...}", leaderOnly.handler(RegionRoutes::byKey))
+        .get(V1 + "/stats/region", leaderOnly.scan(RegionRoutes::statistics));
+    addTopRoute(router, "writeflow", Comparator.comparingLong(region -> region.flow().bytesWritten()));
+    addTopRoute(router, "readflow", Comparator.comparingLong(region -> region.flow().bytesRead()));
+    addTopRoute(router, "size", Comparator.comparingLong(RegionInfo::sizeMib));
+    addTopRoute(router, "keys", Comparator.comparingLong(region -> region.flow().keys()));
+    addTopRoute(router, "confver", Comparator.comparingLong(region -> region.epoch().getConfVer()));
+    addTopRoute(router, "version", Comparator.comparingLong(region -> region.epoch().getVersion()));
+    addTopRoute(router, "cpu", Comparator.comparingLong(region -> region.flow().cpuPercent()));
+    addTopRoute(
         router,
         "readquery",
         Comparator.comparingLong(region -> Load.readQueries(region.flow().queries())));
-    top(
+    addTopRoute(
         router,
         "writequery",
         Comparator.comparingLong(region -> Load.writeQueries(region.flow().queries())));
     router
-        .get(V1 + "/regions/range-holes", leading.scan(RegionRoutes::holes))
-        .get(V1 + "/regions/keyspace/id/{id}", leading.scan(RegionRoutes::ofKeyspace))
-        .get(V1 + "/regions/check/hist-size", leading.scan(RegionRoutes::sizes))
-        .get(V1 + "/regions/check/hist-keys", leading.scan(RegionRoutes::keyCounts));
-    check(router, "miss-peer");
-    check(router, "extra-peer");
-    check(router, "down-peer");
-    check(router, "pending-peer");
-    check(router, "learner-peer");
-    check(router, "empty-region");
-    check(router, "offline-peer");
-    check(router, "oversized-region");
-    check(router, "undersized-region");
+        .get(V1 + "/regions/range-holes", leaderOnly.scan(RegionRoutes::holes))
+        .get(V1 + "/regions/keyspace/id/{id}", leaderOnly.scan(RegionRoutes::keyspaceRegions))
+        .get(V1 + "/regions/check/hist-size", leaderOnly.scan(RegionRoutes::sizes))
+        .get(V1 + "/regions/check/hist-keys", leaderOnly.scan(RegionRoutes::keyCounts));
+    addCheckRoute(router, "miss-peer");
+    addCheckRoute(router, "extra-peer");
+    addCheckRoute(router, "down-peer");
+    addCheckRoute(router, "pending-peer");
+    addCheckRoute(router, "learner-peer");
+    addCheckRoute(router, "empty-region");
+    addCheckRoute(router, "offline-peer");
+    addCheckRoute(router, "oversized-region");
+    addCheckRoute(router, "undersized-region");
   }
 
   private static RegionImage regions(LeaderSession session) {
@@ -97,14 +97,14 @@ public final class RegionRoutes {
     return HttpResponse.json(json);
   }
 
-  private static byte[] key(HttpRequest request, byte[] given) {
+  private static byte[] key(HttpRequest request, byte[] raw) {
     return "hex".equals(request.queryParameter("format", ""))
-        ? hexKey(new String(given, StandardCharsets.UTF_8))
-        : given;
+        ? hexKey(new String(raw, StandardCharsets.UTF_8))
+        : raw;
   }
 
-  private static int limit(HttpRequest request, int byDefault) {
-    return Math.clamp(request.longQueryParameter("limit", byDefault), -1, Integer.MAX_VALUE);
+  private static int limit(HttpRequest request, int defaultLimit) {
+    return Math.clamp(request.longQueryParameter("limit", defaultLimit), -1, Integer.MAX_VALUE);
   }
 
   private static HttpResponse scan(LeaderSession session, HttpRequest request) {
@@ -114,11 +114,11 @@ public final class RegionRoutes {
     return Json.regions(regions(session).tree().scan(start, end, limit));
   }
 
-  private static HttpResponse ofStore(LeaderSession session, HttpRequest request) {
+  private static HttpResponse storeRegions(LeaderSession session, HttpRequest request) {
     RegionImage image = regions(session);
-    StoreRegions held = image.onStore(request.longPathParameter("id"));
+    StoreRegions storeRegions = image.onStore(request.longPathParameter("id"));
     List<RegionInfo> found = new ArrayList<>();
-    for (var ids : List.of(held.leaders(), held.followers(), held.learners())) {
+    for (var ids : List.of(storeRegions.leaders(), storeRegions.followers(), storeRegions.learners())) {
       ids.forEach((id, mark) -> {
         RegionInfo region = image.region(id);
         if (region != null) {
@@ -149,24 +149,24 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse byId(LeaderSession session, HttpRequest request) {
-    return answer(regions(session).region(request.longPathParameter("id")));
+    return toResponse(regions(session).region(request.longPathParameter("id")));
   }
 
   private static HttpResponse byKey(LeaderSession session, HttpRequest request) {
-    return answer(regions(session).find(key(request, request.pathBytesAfter(BY_KEY))));
+    return toResponse(regions(session).find(key(request, request.pathBytesAfter(BY_KEY))));
   }
 
-  private static HttpResponse answer(@Nullable RegionInfo region) {
+  private static HttpResponse toResponse(@Nullable RegionInfo region) {
     return region == null
         ? HttpResponse.bytes(
             200, "application/json; charset=utf-8", "null\n".getBytes(StandardCharsets.US_ASCII))
         : HttpResponse.json(Json.region(region));
   }
 
-  private void top(Router router, String name, Comparator<RegionInfo> order) {
+  private void addTopRoute(Router router, String name, Comparator<RegionInfo> order) {
     router.get(
         V1 + "/regions/" + name,
-        leading.scan((session, request) -> {
+        leaderOnly.scan((session, request) -> {
           int limit = limit(request, TOP_LIMIT);
           List<RegionInfo> found =
               regions(session).tree().scan(new byte[0], new byte[0], 0).stream()
@@ -177,10 +177,10 @@ public final class RegionRoutes {
         }));
   }
 
-  private void check(Router router, String name) {
+  private void addCheckRoute(Router router, String name) {
     router.get(
         V1 + "/regions/check/" + name,
-        leading.scan((session, request) -> {
+        leaderOnly.scan((session, request) -> {
           ClusterImage image = session.cluster().image();
           List<RegionInfo> found = new ArrayList<>();
           for (RegionInfo region : image.regions().tree().scan(new byte[0], new byte[0], 0)) {
@@ -201,7 +201,7 @@ public final class RegionRoutes {
       case "pending-peer" -> !region.pendingPeers().isEmpty();
       case "learner-peer" -> !region.learners().isEmpty();
       case "empty-region" -> region.sizeMib() <= 1;
-      case "offline-peer" -> hasLeavingPeer(region, image);
+      case "offline-peer" -> hasOfflinePeer(region, image);
       case "oversized-region" ->
           image.regionSizes(region).isOversized(region.sizeMib() << 20, region.flow().keys());
       case "undersized-region" ->
@@ -211,7 +211,7 @@ public final class RegionRoutes {
     };
   }
 
-  private static boolean hasLeavingPeer(RegionInfo region, ClusterImage image) {
+  private static boolean hasOfflinePeer(RegionInfo region, ClusterImage image) {
     return region.peers().stream()
         .map(peer -> image.store(peer.getStoreId()))
         .anyMatch(store -> store == null || !store.isUp());
@@ -228,37 +228,37 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse histogram(
-      LeaderSession session, HttpRequest request, long least, ToLongFunction<RegionInfo> measure) {
-    long step = Math.max(least, request.longQueryParameter("bound", DEFAULT_BOUND * least));
+      LeaderSession session, HttpRequest request, long minWidth, ToLongFunction<RegionInfo> measure) {
+    long step = Math.max(minWidth, request.longQueryParameter("bound", DEFAULT_BOUND * minWidth));
     TreeMap<Long, Integer> counts = new TreeMap<>();
     for (RegionInfo region : regions(session).tree().scan(new byte[0], new byte[0], 0)) {
       counts.merge(measure.applyAsLong(region) / step, 1, Integer::sum);
     }
-    List<Object> bars = new ArrayList<>();
+    List<Object> buckets = new ArrayList<>();
     counts
         .descendingMap()
-        .forEach((bar, count) -> {
+        .forEach((bucket, count) -> {
           Map<String, Object> json = new LinkedHashMap<>();
-          json.put("start", bar * step);
-          json.put("end", (bar + 1) * step - 1);
+          json.put("start", bucket * step);
+          json.put("end", (bucket + 1) * step - 1);
           json.put("count", count);
-          bars.add(json);
+          buckets.add(json);
         });
-    return HttpResponse.json(bars);
+    return HttpResponse.json(buckets);
   }
 
   /** The regions that overlap a keyspace. */
-  private static HttpResponse ofKeyspace(LeaderSession session, HttpRequest request) {
+  private static HttpResponse keyspaceRegions(LeaderSession session, HttpRequest request) {
     int id = (int) request.longPathParameter("id");
     session.keyspaces().load(id);
     int limit = limit(request, SCAN_LIMIT);
     Map<Long, RegionInfo> found = new LinkedHashMap<>();
     for (KeyRange range : KeyspaceBoundaries.rule(id).ranges()) {
-      int left = limit - found.size();
-      if (left > 0) {
+      int remaining = limit - found.size();
+      if (remaining > 0) {
         regions(session)
             .tree()
-            .scan(range.start(), range.end(), left)
+            .scan(range.start(), range.end(), remaining)
             .forEach(region -> found.put(region.id(), region));
       }
     }
@@ -269,7 +269,7 @@ public final class RegionRoutes {
   private static HttpResponse holes(LeaderSession session, HttpRequest request) {
     List<List<String>> holes = new ArrayList<>();
     byte[][] end = {new byte[0]};
-    boolean[] open = {false};
+    boolean[] bounded = {false};
     regions(session)
         .tree()
         .forEach(
@@ -279,10 +279,10 @@ public final class RegionRoutes {
                 holes.add(List.of(Bytes.hex(end[0]), Bytes.hex(region.startKey())));
               }
               end[0] = region.endKey();
-              open[0] = region.endKey().length > 0;
+              bounded[0] = region.endKey().length > 0;
               return true;
             });
-    if (open[0]) {
+    if (bounded[0]) {
       holes.add(List.of(Bytes.hex(end[0]), ""));
     }
     return Json.streamed(holes);

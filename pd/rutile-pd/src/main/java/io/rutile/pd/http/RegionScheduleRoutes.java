@@ -3,7 +3,7 @@ package io.rutile.pd.http;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.RegionSplitter;
-import io.rutile.pd.cluster.ScatterRounds;
+import io.rutile.pd.cluster.BatchScatterer;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
@@ -28,26 +28,26 @@ public final class RegionScheduleRoutes {
   private static final String REGIONS = "/pd/api/v1/regions";
 
   /** The default number of retries for a split or scatter. */
-  private static final int RETRIES = 5;
+  private static final int DEFAULT_RETRIES = 5;
 
   /** The maximum number of regions per range that are checked ahead of the patrol. */
-  private static final int ACCELERATED = 256;
+  private static final int MAX_ACCELERATED_REGIONS = 256;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public RegionScheduleRoutes(Leading leading) {
-    this.leading = leading;
+  public RegionScheduleRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(REGIONS + "/replicated", leading.scan(RegionScheduleRoutes::replicated))
-        .post(REGIONS + "/scatter", leading.handler(RegionScheduleRoutes::scatter))
-        .post(REGIONS + "/split", leading.handler(RegionScheduleRoutes::split))
-        .post(REGIONS + "/accelerate-schedule", leading.handler(RegionScheduleRoutes::accelerate))
+        .get(REGIONS + "/replicated", leaderOnly.scan(RegionScheduleRoutes::replicated))
+        .post(REGIONS + "/scatter", leaderOnly.handler(RegionScheduleRoutes::scatter))
+        .post(REGIONS + "/split", leaderOnly.handler(RegionScheduleRoutes::split))
+        .post(REGIONS + "/accelerate-schedule", leaderOnly.handler(RegionScheduleRoutes::accelerate))
         .post(
             REGIONS + "/accelerate-schedule/batch",
-            leading.handler(RegionScheduleRoutes::accelerateAll));
+            leaderOnly.handler(RegionScheduleRoutes::accelerateAll));
   }
 
   private static RegionTree tree(LeaderSession session) {
@@ -69,27 +69,27 @@ public final class RegionScheduleRoutes {
   /** Scatters the named regions, or those of a range. */
   private static HttpResponse scatter(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
-    List<Long> wanted = new ArrayList<>();
+    List<Long> regionIds = new ArrayList<>();
     if (body.get("regions_id") instanceof List<?> ids) {
-      ids.forEach(id -> wanted.add(Body.number(Map.of("regions_id", id), "regions_id")));
+      ids.forEach(id -> regionIds.add(Body.number(Map.of("regions_id", id), "regions_id")));
     } else {
       tree(session)
           .scan(
               RegionRoutes.hexKey(String.valueOf(body.getOrDefault("start_key", ""))),
               RegionRoutes.hexKey(String.valueOf(body.getOrDefault("end_key", ""))),
               0)
-          .forEach(region -> wanted.add(region.id()));
+          .forEach(region -> regionIds.add(region.id()));
     }
-    ScatterRounds.Outcome outcome =
+    BatchScatterer.Outcome outcome =
         session
             .cluster()
-            .scattering()
-            .scatter(wanted, String.valueOf(body.getOrDefault("group", "")), retries(body), false);
+            .scatterer()
+            .scatter(regionIds, String.valueOf(body.getOrDefault("group", "")), retries(body), false);
     return HttpResponse.json(Map.of("processed-percentage", outcome.finishedPercentage()));
   }
 
   private static long retries(Map<String, Object> body) {
-    return body.containsKey("retry_limit") ? Body.number(body, "retry_limit") : RETRIES;
+    return body.containsKey("retry_limit") ? Body.number(body, "retry_limit") : DEFAULT_RETRIES;
   }
 
   /** Splits regions at the given keys. */
@@ -112,7 +112,7 @@ public final class RegionScheduleRoutes {
 
   private static HttpResponse accelerate(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
-    checkSoon(session, List.of(body));
+    addSuspectRegions(session, List.of(body));
     return HttpResponse.json(
         Texts.format(
             "Accelerate regions scheduling in a given range [%s,%s)",
@@ -121,24 +121,24 @@ public final class RegionScheduleRoutes {
 
   private static HttpResponse accelerateAll(LeaderSession session, HttpRequest request) {
     List<Map<String, Object>> ranges = Body.objects(request);
-    checkSoon(session, ranges);
+    addSuspectRegions(session, ranges);
     return HttpResponse.json("Accelerate regions scheduling in " + ranges.size() + " ranges");
   }
 
   /** Queues the regions in these ranges to be checked ahead of the patrol. */
-  private static void checkSoon(LeaderSession session, List<Map<String, Object>> ranges) {
+  private static void addSuspectRegions(LeaderSession session, List<Map<String, Object>> ranges) {
     Set<Long> found = new LinkedHashSet<>();
     for (Map<String, Object> range : ranges) {
       byte[] start = RegionRoutes.hexKey(Body.text(range, "start_key"));
       byte[] end = RegionRoutes.hexKey(Body.text(range, "end_key"));
-      for (RegionInfo region : tree(session).scan(start, end, ACCELERATED)) {
+      for (RegionInfo region : tree(session).scan(start, end, MAX_ACCELERATED_REGIONS)) {
         found.add(region.id());
       }
     }
     session
         .cluster()
         .schedule(coordinator -> {
-          coordinator.checkSoon(found);
+          coordinator.addSuspectRegions(found);
           return Boolean.TRUE;
         });
   }

@@ -30,14 +30,14 @@ final class RegionStatistics {
       keys.merge(store, region.flow().keys(), Long::sum);
     }
 
-    private void addNone(long store) {
-      List.of(counts, sizes, keys).forEach(figures -> figures.putIfAbsent(store, 0L));
+    private void addEmptyStore(long store) {
+      List.of(counts, sizes, keys).forEach(totals -> totals.putIfAbsent(store, 0L));
     }
 
-    private void addTo(Map<String, Object> json, String what) {
-      json.put("store_" + what + "_count", counts);
-      json.put("store_" + what + "_size", sizes);
-      json.put("store_" + what + "_keys", keys);
+    private void addTo(Map<String, Object> json, String role) {
+      json.put("store_" + role + "_count", counts);
+      json.put("store_" + role + "_size", sizes);
+      json.put("store_" + role + "_keys", keys);
     }
   }
 
@@ -49,7 +49,7 @@ final class RegionStatistics {
       loads.merge(store, load, Load::plus);
     }
 
-    private void addTo(Map<String, Object> json, String what) {
+    private void addTo(Map<String, Object> json, String role) {
       Map<Long, Long> bytes = new TreeMap<>();
       Map<Long, Long> keys = new TreeMap<>();
       Map<Long, Long> queries = new TreeMap<>();
@@ -58,9 +58,9 @@ final class RegionStatistics {
         keys.put(store, (long) load.keys());
         queries.put(store, (long) load.queries());
       });
-      json.put("store_" + what + "_bytes", bytes);
-      json.put("store_" + what + "_keys", keys);
-      json.put("store_" + what + "_query", queries);
+      json.put("store_" + role + "_bytes", bytes);
+      json.put("store_" + role + "_keys", keys);
+      json.put("store_" + role + "_query", queries);
     }
   }
 
@@ -127,9 +127,9 @@ final class RegionStatistics {
       List<RegionInfo> regions, List<StoreInfo> stores, String engine, HotPeers hot) {
     Map<Long, String> engines = new TreeMap<>();
     for (StoreInfo store : stores) {
-      String own = store.isTiFlash() ? "tiflash" : "tikv";
-      if (engine.equals(own) || !(engine.equals("tikv") || engine.equals("tiflash"))) {
-        engines.put(store.id(), own);
+      String storeEngine = store.isTiFlash() ? "tiflash" : "tikv";
+      if (engine.equals(storeEngine) || !(engine.equals("tikv") || engine.equals("tiflash"))) {
+        engines.put(store.id(), storeEngine);
       }
     }
     RegionStatistics statistics = new RegionStatistics();
@@ -137,9 +137,9 @@ final class RegionStatistics {
     Traffic readByLeaders = new Traffic();
     Traffic readByPeers = new Traffic();
     for (long store : engines.keySet()) {
-      statistics.leaders.addNone(store);
-      statistics.peers.addNone(store);
-      List.of(written, readByLeaders, readByPeers).forEach(one -> one.add(store, Load.NONE));
+      statistics.leaders.addEmptyStore(store);
+      statistics.peers.addEmptyStore(store);
+      List.of(written, readByLeaders, readByPeers).forEach(traffic -> traffic.add(store, Load.NONE));
     }
     for (RegionInfo region : regions) {
       statistics.add(region, engines);

@@ -89,7 +89,7 @@ final class ResourceGroupJson {
             .setName(Body.text(json, "name"))
             .setModeValue((int) number(json, "mode", GroupMode.values().length - 2L))
             .setPriority((int) number(json, "priority", Integer.MAX_VALUE));
-    Map<String, Object> limits = part(part(part(json, "r_u_settings"), "r_u"), "settings");
+    Map<String, Object> limits = nestedObject(nestedObject(nestedObject(json, "r_u_settings"), "r_u"), "settings");
     group
         .getRUSettingsBuilder()
         .getRUBuilder()
@@ -97,7 +97,7 @@ final class ResourceGroupJson {
         .setFillRate(number(limits, "fill_rate", Long.MAX_VALUE))
         .setBurstLimit(number(limits, "burst_limit", Long.MAX_VALUE));
     if (json.get("background_settings") != null) {
-      Map<String, Object> fields = part(json, "background_settings");
+      Map<String, Object> fields = nestedObject(json, "background_settings");
       BackgroundSettings.Builder background = group.getBackgroundSettingsBuilder();
       background.setUtilizationLimit(number(fields, "utilization_limit", 100));
       if (fields.get("job_types") instanceof List<?> jobs) {
@@ -105,9 +105,9 @@ final class ResourceGroupJson {
       }
     }
     if (json.get("runaway_settings") != null) {
-      group.setRunawaySettings(readRunaway(part(json, "runaway_settings")));
+      group.setRunawaySettings(readRunaway(nestedObject(json, "runaway_settings")));
     }
-    Map<String, Object> keyspace = part(json, "keyspace_id");
+    Map<String, Object> keyspace = nestedObject(json, "keyspace_id");
     if (!keyspace.isEmpty()) {
       group.setKeyspaceId(
           KeyspaceIDValue.newBuilder().setValue((int) Body.number(keyspace, "value")));
@@ -116,7 +116,7 @@ final class ResourceGroupJson {
   }
 
   private static RunawaySettings readRunaway(Map<String, Object> json) {
-    Map<String, Object> rule = part(json, "rule");
+    Map<String, Object> rule = nestedObject(json, "rule");
     RunawaySettings.Builder settings =
         RunawaySettings.newBuilder()
             .setRule(
@@ -126,7 +126,7 @@ final class ResourceGroupJson {
                     .setRequestUnit(number(rule, "request_unit", Long.MAX_VALUE)))
             .setActionValue((int) number(json, "action", RunawayAction.values().length - 2L))
             .setSwitchGroupName(String.valueOf(json.getOrDefault("switch_group_name", "")));
-    Map<String, Object> watch = part(json, "watch");
+    Map<String, Object> watch = nestedObject(json, "watch");
     if (!watch.isEmpty()) {
       settings.setWatch(
           RunawayWatch.newBuilder()
@@ -137,28 +137,28 @@ final class ResourceGroupJson {
   }
 
   /** Reads a nested object, which is empty if absent. */
-  private static Map<String, Object> part(Map<String, Object> json, String name) {
+  private static Map<String, Object> nestedObject(Map<String, Object> json, String name) {
     return switch (json.get(name)) {
       case null -> Map.of();
-      case Map<?, ?> given -> {
-        Map<String, Object> part = new LinkedHashMap<>();
-        given.forEach((key, value) -> {
+      case Map<?, ?> map -> {
+        Map<String, Object> nested = new LinkedHashMap<>();
+        map.forEach((key, value) -> {
           if (value != null) {
-            part.put(String.valueOf(key), value);
+            nested.put(String.valueOf(key), value);
           }
         });
-        yield part;
+        yield nested;
       }
       case Object other -> throw new HttpException(400, name + " is not an object: " + other);
     };
   }
 
   /** Reads an integer, which is 0 if absent. Only burst limits may be negative. */
-  private static long number(Map<String, Object> json, String name, long most) {
+  private static long number(Map<String, Object> json, String name, long max) {
     Object value = json.getOrDefault(name, 0);
-    boolean whole = value instanceof Integer || value instanceof Long;
-    long number = whole ? ((Number) value).longValue() : -1;
-    if (!whole || number > most || (number < 0 && !name.equals("burst_limit"))) {
+    boolean isInteger = value instanceof Integer || value instanceof Long;
+    long number = isInteger ? ((Number) value).longValue() : -1;
+    if (!isInteger || number > max || (number < 0 && !name.equals("burst_limit"))) {
       throw new HttpException(400, name + " cannot be " + value);
     }
     return number;

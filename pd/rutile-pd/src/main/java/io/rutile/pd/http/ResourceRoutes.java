@@ -14,26 +14,26 @@ import java.util.List;
 /** Routes for resource groups and the settings of the clients' resource controller. */
 public final class ResourceRoutes {
   private static final String CONFIG = "/resource-manager/api/v1/config";
-  private static final HttpResponse DONE = HttpResponse.text(200, "Success!");
+  private static final HttpResponse SUCCESS = HttpResponse.text(200, "Success!");
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public ResourceRoutes(Leading leading) {
-    this.leading = leading;
+  public ResourceRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(CONFIG + "/groups", leading.scan(ResourceRoutes::groups))
-        .get(CONFIG + "/group/{name}", leading.handler(ResourceRoutes::group))
-        .post(CONFIG + "/group", leading.handler(ResourceRoutes::add))
-        .put(CONFIG + "/group", leading.handler(ResourceRoutes::modify))
-        .delete(CONFIG + "/group/{name}", leading.handler(ResourceRoutes::delete))
+        .get(CONFIG + "/groups", leaderOnly.scan(ResourceRoutes::groups))
+        .get(CONFIG + "/group/{name}", leaderOnly.handler(ResourceRoutes::group))
+        .post(CONFIG + "/group", leaderOnly.handler(ResourceRoutes::add))
+        .put(CONFIG + "/group", leaderOnly.handler(ResourceRoutes::modify))
+        .delete(CONFIG + "/group/{name}", leaderOnly.handler(ResourceRoutes::delete))
         .get(
             CONFIG + "/controller",
-            leading.handler(
+            leaderOnly.handler(
                 (session, request) -> HttpResponse.json(ControllerSettings.read(session.meta()))))
-        .post(CONFIG + "/controller", leading.handler(ResourceRoutes::control));
+        .post(CONFIG + "/controller", leaderOnly.handler(ResourceRoutes::updateControllerConfig));
   }
 
   /** The ID of the keyspace in the request, or the null keyspace. */
@@ -73,22 +73,22 @@ public final class ResourceRoutes {
   private static HttpResponse add(LeaderSession session, HttpRequest request) {
     ResourceGroup group = ResourceGroupJson.read(Body.object(request));
     session.resourceGroups().add(keyspace(group), group);
-    return DONE;
+    return SUCCESS;
   }
 
   private static HttpResponse modify(LeaderSession session, HttpRequest request) {
     ResourceGroup group = ResourceGroupJson.read(Body.object(request));
     session.resourceGroups().modify(keyspace(group), group);
-    return DONE;
+    return SUCCESS;
   }
 
   private static HttpResponse delete(LeaderSession session, HttpRequest request) {
     session.resourceGroups().delete(keyspace(session, request), request.pathParameter("name"));
-    return DONE;
+    return SUCCESS;
   }
 
-  private static HttpResponse control(LeaderSession session, HttpRequest request) {
+  private static HttpResponse updateControllerConfig(LeaderSession session, HttpRequest request) {
     ControllerSettings.change(session.meta(), Body.object(request));
-    return DONE;
+    return SUCCESS;
   }
 }

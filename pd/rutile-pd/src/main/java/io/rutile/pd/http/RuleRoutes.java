@@ -33,49 +33,49 @@ public final class RuleRoutes {
   private static final String BUNDLE = CONFIG + "/placement-rule";
   private static final int PRECONDITION_FAILED = 412;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public RuleRoutes(Leading leading) {
-    this.leading = leading;
+  public RuleRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
         .get(CONFIG + "/rules", scan(RuleRoutes::all))
-        .post(CONFIG + "/rules", enabled(RuleRoutes::putAll))
-        .post(CONFIG + "/rules/batch", enabled(RuleRoutes::batch))
+        .post(CONFIG + "/rules", handler(RuleRoutes::putAll))
+        .post(CONFIG + "/rules/batch", handler(RuleRoutes::batch))
         .get(CONFIG + "/rules/group/{group}", scan(RuleRoutes::ofGroup))
-        .get(CONFIG + "/rules/region/{region}", enabled(RuleRoutes::ofRegion))
+        .get(CONFIG + "/rules/region/{region}", handler(RuleRoutes::ofRegion))
         .get(CONFIG + "/rules/region/{region}/detail", scan(RuleRoutes::fitOfRegion))
-        .get(CONFIG + "/rules/key/{key}", enabled(RuleRoutes::atKey))
-        .get(CONFIG + "/rule/{group}/{id}", enabled(RuleRoutes::one))
-        .post(CONFIG + "/rule", enabled(RuleRoutes::put))
-        .delete(CONFIG + "/rule/{group}/{id}", enabled(RuleRoutes::delete))
+        .get(CONFIG + "/rules/key/{key}", handler(RuleRoutes::atKey))
+        .get(CONFIG + "/rule/{group}/{id}", handler(RuleRoutes::get))
+        .post(CONFIG + "/rule", handler(RuleRoutes::put))
+        .delete(CONFIG + "/rule/{group}/{id}", handler(RuleRoutes::delete))
         .get(CONFIG + "/rule_groups", scan(RuleRoutes::groups))
         .get(CONFIG + "/rule_group/{id}", scan(RuleRoutes::group))
-        .post(CONFIG + "/rule_group", enabled(RuleRoutes::putGroup))
-        .delete(CONFIG + "/rule_group/{id}", enabled(RuleRoutes::deleteGroup))
+        .post(CONFIG + "/rule_group", handler(RuleRoutes::putGroup))
+        .delete(CONFIG + "/rule_group/{id}", handler(RuleRoutes::deleteGroup))
         .get(BUNDLE, scan(RuleRoutes::bundles))
-        .post(BUNDLE, enabled(RuleRoutes::putBundles))
-        .get(BUNDLE + "/{group}", enabled(RuleRoutes::bundleOfGroup))
-        .post(BUNDLE + "/{group}", enabled(RuleRoutes::putBundle))
-        .delete(BUNDLE + "/{group}", enabled(RuleRoutes::deleteBundle));
+        .post(BUNDLE, handler(RuleRoutes::putBundles))
+        .get(BUNDLE + "/{group}", handler(RuleRoutes::bundleOfGroup))
+        .post(BUNDLE + "/{group}", handler(RuleRoutes::putBundle))
+        .delete(BUNDLE + "/{group}", handler(RuleRoutes::deleteBundle));
   }
 
-  private HttpHandler enabled(Leading.Call call) {
-    return leading.handler(ifEnabled(call));
+  private HttpHandler handler(LeaderOnlyHandlers.SessionHandler call) {
+    return leaderOnly.handler(ifEnabled(call));
   }
 
-  private HttpHandler scan(Leading.Call call) {
-    return leading.scan(ifEnabled(call));
+  private HttpHandler scan(LeaderOnlyHandlers.SessionHandler call) {
+    return leaderOnly.scan(ifEnabled(call));
   }
 
-  private static Leading.Call ifEnabled(Leading.Call call) {
+  private static LeaderOnlyHandlers.SessionHandler ifEnabled(LeaderOnlyHandlers.SessionHandler call) {
     return (session, request) -> {
       if (!session.config().current().replication().enablePlacementRules()) {
         throw new HttpException(PRECONDITION_FAILED, "placement rules feature is disabled");
       }
-      return call.answer(session, request);
+      return call.handle(session, request);
     };
   }
 
@@ -92,14 +92,14 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putAll(LeaderSession session, HttpRequest request) {
-    List<PlacementRule> given =
-        Body.objects(checked(request)).stream().map(RuleJson::rule).toList();
-    session.changeRules(draft -> given.forEach(draft::put));
+    List<PlacementRule> requested =
+        Body.objects(rejectTypos(request)).stream().map(RuleJson::rule).toList();
+    session.changeRules(draft -> requested.forEach(draft::put));
     return HttpResponse.json("Update rules successfully.");
   }
 
   private static HttpResponse batch(LeaderSession session, HttpRequest request) {
-    List<Map<String, Object>> operations = Body.objects(checked(request));
+    List<Map<String, Object>> operations = Body.objects(rejectTypos(request));
     session.changeRules(draft -> {
       for (Map<String, Object> operation : operations) {
         apply(draft, operation);
@@ -116,14 +116,14 @@ public final class RuleRoutes {
         String group = Body.text(operation, "group_id");
         String id = String.valueOf(operation.getOrDefault("id", ""));
         boolean prefix = Boolean.TRUE.equals(operation.get("delete_by_id_prefix"));
-        draft.deleteFrom(group, prefix ? name -> name.startsWith(id) : id::equals);
+        draft.deleteMatching(group, prefix ? name -> name.startsWith(id) : id::equals);
       }
       default -> throw new HttpException(400, "action must be add or del, but is " + action);
     }
   }
 
   private static HttpResponse ofGroup(LeaderSession session, HttpRequest request) {
-    return list(rules(session).ofGroup(request.pathParameter("group")));
+    return list(rules(session).rulesInGroup(request.pathParameter("group")));
   }
 
   private static RegionInfo region(LeaderSession session, HttpRequest request) {
@@ -144,12 +144,12 @@ public final class RuleRoutes {
     RegionInfo region = region(session, request);
     RegionFit fit = RegionFitter.fit(rules(session).of(region), region, image);
     List<Object> ruleFits = new ArrayList<>();
-    for (RuleFit one : fit.ruleFits()) {
+    for (RuleFit ruleFit : fit.ruleFits()) {
       Map<String, Object> json = new LinkedHashMap<>();
-      json.put("rule", RuleJson.rule(one.rule()));
-      json.put("peers", one.peers().stream().map(Json::peer).toList());
-      json.put("peers-different-role", one.misfits().stream().map(Json::peer).toList());
-      json.put("isolation-score", one.isolation());
+      json.put("rule", RuleJson.rule(ruleFit.rule()));
+      json.put("peers", ruleFit.peers().stream().map(Json::peer).toList());
+      json.put("peers-different-role", ruleFit.misfits().stream().map(Json::peer).toList());
+      json.put("isolation-score", ruleFit.isolation());
       ruleFits.add(json);
     }
     Map<String, Object> json = new LinkedHashMap<>();
@@ -167,7 +167,7 @@ public final class RuleRoutes {
     }
   }
 
-  private static HttpResponse one(LeaderSession session, HttpRequest request) {
+  private static HttpResponse get(LeaderSession session, HttpRequest request) {
     PlacementRule rule =
         rules(session).rule(request.pathParameter("group"), request.pathParameter("id"));
     if (rule == null) {
@@ -177,7 +177,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {
-    PlacementRule rule = RuleJson.rule(Body.object(checked(request)));
+    PlacementRule rule = RuleJson.rule(Body.object(rejectTypos(request)));
     session.changeRules(draft -> draft.put(rule));
     return HttpResponse.json("Update rule successfully.");
   }
@@ -203,7 +203,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putGroup(LeaderSession session, HttpRequest request) {
-    RuleGroup group = RuleJson.group(Body.object(checked(request)));
+    RuleGroup group = RuleJson.group(Body.object(rejectTypos(request)));
     session.changeRules(draft -> draft.put(group));
     return HttpResponse.json("Update rule group successfully.");
   }
@@ -218,7 +218,7 @@ public final class RuleRoutes {
     json.put("group_id", group.id());
     json.put("group_index", group.index());
     json.put("group_override", group.override());
-    json.put("rules", Lists.transform(rules.ofGroup(group.id()), RuleJson::rule));
+    json.put("rules", Lists.transform(rules.rulesInGroup(group.id()), RuleJson::rule));
     return json;
   }
 
@@ -233,23 +233,23 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putBundles(LeaderSession session, HttpRequest request) {
-    List<Map<String, Object>> given = Body.objects(checked(request));
+    List<Map<String, Object>> requested = Body.objects(rejectTypos(request));
     boolean partial = request.query().containsKey("partial");
     session.changeRules(draft -> {
-      List<String> kept = given.stream().map(bundle -> Body.text(bundle, "group_id")).toList();
+      List<String> kept = requested.stream().map(bundle -> Body.text(bundle, "group_id")).toList();
       for (String group : draft.groupIds()) {
         if (!partial && !kept.contains(group)) {
-          draft.deleteFrom(group, id -> true);
+          draft.deleteMatching(group, id -> true);
           draft.deleteGroup(group);
         }
       }
-      given.forEach(bundle -> replace(draft, Body.text(bundle, "group_id"), bundle));
+      requested.forEach(bundle -> replace(draft, Body.text(bundle, "group_id"), bundle));
     });
     return HttpResponse.json("Update rules and groups successfully.");
   }
 
   private static HttpResponse putBundle(LeaderSession session, HttpRequest request) {
-    Map<String, Object> bundle = Body.object(checked(request));
+    Map<String, Object> bundle = Body.object(rejectTypos(request));
     String group = request.pathParameter("group");
     session.changeRules(draft -> replace(draft, group, bundle));
     return HttpResponse.json("Update group and rules successfully.");
@@ -258,12 +258,12 @@ public final class RuleRoutes {
   /** Replaces the group and all its rules with the bundle. */
   private static void replace(
       PlacementRules.Draft draft, String group, Map<String, Object> bundle) {
-    Object named = bundle.getOrDefault("group_id", "");
-    if (!named.equals("") && !named.equals(group)) {
+    Object bundleGroup = bundle.getOrDefault("group_id", "");
+    if (!bundleGroup.equals("") && !bundleGroup.equals(group)) {
       throw new HttpException(
-          400, Texts.format("group id %s does not match request URI %s", named, group));
+          400, Texts.format("group id %s does not match request URI %s", bundleGroup, group));
     }
-    draft.deleteFrom(group, id -> true);
+    draft.deleteMatching(group, id -> true);
     Map<String, Object> settings = new LinkedHashMap<>();
     settings.put("id", group);
     settings.put("index", bundle.getOrDefault("group_index", 0));
@@ -275,9 +275,9 @@ public final class RuleRoutes {
         throw new HttpException(
             400, Texts.format("rule group %s does not match group ID %s", owner, group));
       }
-      Map<String, Object> whole = new LinkedHashMap<>(rule);
-      whole.put("group_id", group);
-      draft.put(RuleJson.rule(whole));
+      Map<String, Object> ruleWithGroup = new LinkedHashMap<>(rule);
+      ruleWithGroup.put("group_id", group);
+      draft.put(RuleJson.rule(ruleWithGroup));
     }
   }
 
@@ -296,13 +296,13 @@ public final class RuleRoutes {
         draft.groupIds().stream()
             .filter(selected)
             .forEach(id -> {
-              draft.deleteFrom(id, any -> true);
+              draft.deleteMatching(id, any -> true);
               draft.deleteGroup(id);
             }));
     return HttpResponse.json("Delete group and rules successfully.");
   }
 
-  private static HttpRequest checked(HttpRequest request) {
-    return Body.withoutTypos(request, UnknownField.OF_PLACEMENT_RULES);
+  private static HttpRequest rejectTypos(HttpRequest request) {
+    return Body.rejectTypos(request, UnknownField.PLACEMENT_RULE_FIELDS);
   }
 }

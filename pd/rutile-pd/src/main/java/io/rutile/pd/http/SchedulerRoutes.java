@@ -26,27 +26,27 @@ public final class SchedulerRoutes {
   private static final String CHECKER = "/pd/api/v1/checker";
   private static final String SETTINGS = "/pd/api/v1/scheduler-config";
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public SchedulerRoutes(Leading leading) {
-    this.leading = leading;
+  public SchedulerRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(SCHEDULERS, leading.handler(SchedulerRoutes::names))
-        .post(SCHEDULERS, leading.handler(SchedulerRoutes::add))
-        .delete(SCHEDULERS + "/{name}", leading.handler(SchedulerRoutes::remove))
-        .post(SCHEDULERS + "/{name}", leading.handler(SchedulerRoutes::pause))
-        .get(SCHEDULERS + "/diagnostic/{name}", leading.handler(SchedulerRoutes::diagnose))
-        .get(CHECKER + "/{name}", leading.handler(SchedulerRoutes::checkerStatus))
-        .post(CHECKER + "/{name}", leading.handler(SchedulerRoutes::pauseChecker))
-        .get(SETTINGS, leading.handler(SchedulerRoutes::allSettings))
-        .get(SETTINGS + "/{name}/list", leading.handler(SchedulerRoutes::settings))
-        .post(SETTINGS + "/{name}/config", leading.handler(SchedulerRoutes::configure))
-        .put(SETTINGS + "/{name}/job", leading.handler(SchedulerRoutes::addJob))
-        .delete(SETTINGS + "/{name}/job", leading.handler(SchedulerRoutes::cancelJob))
-        .delete(SETTINGS + "/{name}/delete/{store}", leading.handler(SchedulerRoutes::removeStore));
+        .get(SCHEDULERS, leaderOnly.handler(SchedulerRoutes::names))
+        .post(SCHEDULERS, leaderOnly.handler(SchedulerRoutes::add))
+        .delete(SCHEDULERS + "/{name}", leaderOnly.handler(SchedulerRoutes::remove))
+        .post(SCHEDULERS + "/{name}", leaderOnly.handler(SchedulerRoutes::pause))
+        .get(SCHEDULERS + "/diagnostic/{name}", leaderOnly.handler(SchedulerRoutes::diagnose))
+        .get(CHECKER + "/{name}", leaderOnly.handler(SchedulerRoutes::checkerStatus))
+        .post(CHECKER + "/{name}", leaderOnly.handler(SchedulerRoutes::pauseChecker))
+        .get(SETTINGS, leaderOnly.handler(SchedulerRoutes::allSettings))
+        .get(SETTINGS + "/{name}/list", leaderOnly.handler(SchedulerRoutes::settings))
+        .post(SETTINGS + "/{name}/config", leaderOnly.handler(SchedulerRoutes::configure))
+        .put(SETTINGS + "/{name}/job", leaderOnly.handler(SchedulerRoutes::addJob))
+        .delete(SETTINGS + "/{name}/job", leaderOnly.handler(SchedulerRoutes::cancelJob))
+        .delete(SETTINGS + "/{name}/delete/{store}", leaderOnly.handler(SchedulerRoutes::removeStore));
   }
 
   /** A snapshot of a scheduler's status, taken on the loop's thread. */
@@ -101,7 +101,7 @@ public final class SchedulerRoutes {
       return HttpResponse.json("The scheduler is created.");
     }
     if (SchedulerFactory.needsSettings(name)) {
-      schedulers.addWith(name, body);
+      schedulers.addWithSettings(name, body);
       return HttpResponse.json("The scheduler is created.");
     }
     long store = body.containsKey("store_id") ? Body.number(body, "store_id") : 0;

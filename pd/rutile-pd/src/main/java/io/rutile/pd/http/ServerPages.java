@@ -25,7 +25,7 @@ public final class ServerPages {
   private static final long MAX_SECONDS = 60;
 
   /** Maps a page to its path on a store's status port. */
-  private static final Map<String, String> OF_STORES =
+  private static final Map<String, String> STORE_PAGES =
       Map.of(
           "about", "/dashboard/api/about",
           "backups", "/dashboard/api/backups",
@@ -37,7 +37,7 @@ public final class ServerPages {
           "profile", "/debug/pprof/profile");
 
   /** Maps a page to its path on a member's client port. */
-  private static final Map<String, String> OF_MEMBERS =
+  private static final Map<String, String> MEMBER_PAGES =
       Map.of("logs", "/dashboard/api/logs", "profile", "/dashboard/api/profile");
 
   private final LeaderRedirect client;
@@ -53,8 +53,8 @@ public final class ServerPages {
     this.scheme = scheme;
   }
 
-  HttpResponse ofStore(LeaderSession session, HttpRequest request) {
-    String path = path(OF_STORES, request);
+  HttpResponse proxyToStore(LeaderSession session, HttpRequest request) {
+    String path = path(STORE_PAGES, request);
     StoreInfo store = session.cluster().store(request.longPathParameter("id"));
     String address = store.meta().getStatusAddress();
     if (store.isRemoved() || address.isEmpty()) {
@@ -63,8 +63,8 @@ public final class ServerPages {
     return fetch("store " + store.id(), scheme + "://" + address, path, request);
   }
 
-  HttpResponse ofMember(HttpRequest request) {
-    String path = path(OF_MEMBERS, request);
+  HttpResponse proxyToMember(HttpRequest request) {
+    String path = path(MEMBER_PAGES, request);
     String name = request.pathParameter("name");
     for (Member member : members.members()) {
       if (member.getName().equals(name) && member.getClientUrlsCount() > 0) {

@@ -59,7 +59,7 @@ final class SpooledBody extends OutputStream {
   /**
    * The error from a failed write, kept because the JSON generator wraps it in its own exception.
    */
-  private @Nullable HttpException refusal;
+  private @Nullable HttpException failure;
 
   private SpooledBody(Disk disk) {
     this.disk = disk;
@@ -93,7 +93,7 @@ final class SpooledBody extends OutputStream {
       throw new UncheckedIOException(e);
     } catch (RuntimeException e) {
       body.release();
-      throw Objects.requireNonNullElse(body.refusal, e);
+      throw Objects.requireNonNullElse(body.failure, e);
     } finally {
       compressor.release();
     }
@@ -117,7 +117,7 @@ final class SpooledBody extends OutputStream {
     fileBytes += buffer.size();
     long used = disk.usedBytes.addAndGet(buffer.size());
     if (used > disk.limitBytes && used > fileBytes) {
-      throw refuse("too many large responses are in flight; retry later");
+      throw fail("too many large responses are in flight; retry later");
     }
     try {
       if (file == null) {
@@ -126,7 +126,7 @@ final class SpooledBody extends OutputStream {
       buffer.writeTo(Channels.newOutputStream(file));
       buffer.reset();
     } catch (IOException | TempDirectory.UnusableException e) {
-      throw refuse(
+      throw fail(
           "failed to write a large response to a temporary file: "
               + e.getMessage()
               + "; make sure that PD's temporary directory is writable and has free space");
@@ -143,9 +143,9 @@ final class SpooledBody extends OutputStream {
     }
   }
 
-  private HttpException refuse(String message) {
-    refusal = new HttpException(503, message);
-    return refusal;
+  private HttpException fail(String message) {
+    failure = new HttpException(503, message);
+    return failure;
   }
 
   private void sendTo(OutputStream out) throws IOException {
@@ -174,7 +174,7 @@ final class SpooledBody extends OutputStream {
 
   /** Starts compressing once the body is too long to be buffered uncompressed. */
   private static final class Compressor extends OutputStream {
-    private static final int PLAIN_BYTES_MAX = 16 << 10;
+    private static final int MAX_PLAIN_BYTES = 16 << 10;
 
     private final OutputStream target;
     private final ByteArrayOutputStream plain = new ByteArrayOutputStream();
@@ -192,7 +192,7 @@ final class SpooledBody extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-      if (compressed == null && plain.size() + length > PLAIN_BYTES_MAX) {
+      if (compressed == null && plain.size() + length > MAX_PLAIN_BYTES) {
         deflater = new Deflater(Deflater.BEST_SPEED);
         compressed = new DeflaterOutputStream(target, deflater);
         plain.writeTo(compressed);

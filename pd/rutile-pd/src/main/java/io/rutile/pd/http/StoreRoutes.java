@@ -29,29 +29,29 @@ public final class StoreRoutes {
   private static final String V1 = "/pd/api/v1";
   private static final int TOMBSTONE = 2;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public StoreRoutes(Leading leading) {
-    this.leading = leading;
+  public StoreRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .get(V1 + "/stores", leading.handler(StoreRoutes::all))
-        .delete(V1 + "/stores/remove-tombstone", leading.handler(StoreRoutes::forget))
-        .get(V1 + "/stores/check", leading.handler(StoreRoutes::check))
-        .get(V1 + "/stores/progress", leading.handler(StoreRoutes::progress))
-        .get(V1 + "/store/{id}", leading.handler(StoreRoutes::one))
-        .delete(V1 + "/store/{id}", leading.handler(StoreRoutes::remove))
-        .post(V1 + "/store/{id}/state", leading.handler(StoreRoutes::setState))
-        .post(V1 + "/store/{id}/label", leading.handler(StoreRoutes::setLabels))
-        .delete(V1 + "/store/{id}/label", leading.handler(StoreRoutes::deleteLabel))
-        .post(V1 + "/store/{id}/weight", leading.handler(StoreRoutes::setWeight))
-        .get(V1 + "/stores/limit", leading.handler(StoreRoutes::limits))
-        .post(V1 + "/stores/limit", leading.handler(StoreRoutes::setLimits))
-        .post(V1 + "/store/{id}/limit", leading.handler(StoreRoutes::setLimit))
-        .get(V1 + "/labels", leading.handler(StoreRoutes::labels))
-        .get(V1 + "/labels/stores", leading.handler(StoreRoutes::storesWithLabel));
+        .get(V1 + "/stores", leaderOnly.handler(StoreRoutes::all))
+        .delete(V1 + "/stores/remove-tombstone", leaderOnly.handler(StoreRoutes::removeTombstones))
+        .get(V1 + "/stores/check", leaderOnly.handler(StoreRoutes::check))
+        .get(V1 + "/stores/progress", leaderOnly.handler(StoreRoutes::progress))
+        .get(V1 + "/store/{id}", leaderOnly.handler(StoreRoutes::get))
+        .delete(V1 + "/store/{id}", leaderOnly.handler(StoreRoutes::remove))
+        .post(V1 + "/store/{id}/state", leaderOnly.handler(StoreRoutes::setState))
+        .post(V1 + "/store/{id}/label", leaderOnly.handler(StoreRoutes::setLabels))
+        .delete(V1 + "/store/{id}/label", leaderOnly.handler(StoreRoutes::deleteLabel))
+        .post(V1 + "/store/{id}/weight", leaderOnly.handler(StoreRoutes::setWeight))
+        .get(V1 + "/stores/limit", leaderOnly.handler(StoreRoutes::limits))
+        .post(V1 + "/stores/limit", leaderOnly.handler(StoreRoutes::setLimits))
+        .post(V1 + "/store/{id}/limit", leaderOnly.handler(StoreRoutes::setLimit))
+        .get(V1 + "/labels", leaderOnly.handler(StoreRoutes::labels))
+        .get(V1 + "/labels/stores", leaderOnly.handler(StoreRoutes::storesWithLabel));
   }
 
   private static HttpResponse limits(LeaderSession session, HttpRequest request) {
@@ -79,7 +79,7 @@ public final class StoreRoutes {
       for (StoreInfo store : session.cluster().image().liveStores()) {
         if (labels.entrySet().stream()
             .anyMatch(label ->
-                has(store, String.valueOf(label.getKey()), String.valueOf(label.getValue())))) {
+                hasLabel(store, String.valueOf(label.getKey()), String.valueOf(label.getValue())))) {
           setLimit(session, store, change);
         }
       }
@@ -93,7 +93,7 @@ public final class StoreRoutes {
    * Whether the store has the label. TiKV stores match {@code engine=tikv}, although they usually
    * have no engine label.
    */
-  private static boolean has(StoreInfo store, String key, String value) {
+  private static boolean hasLabel(StoreInfo store, String key, String value) {
     return store.label(key).equals(value)
         || (key.equals("engine") && value.equals("tikv") && !store.isTiFlash());
   }
@@ -126,12 +126,12 @@ public final class StoreRoutes {
     ClusterImage image = session.cluster().image();
     List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : image.liveStores()) {
-      String has = store.label(name);
-      if (value.isEmpty() ? !has.isEmpty() : has.equals(value)) {
+      String labelValue = store.label(name);
+      if (value.isEmpty() ? !labelValue.isEmpty() : labelValue.equals(value)) {
         stores.add(store);
       }
     }
-    return Json.streamed(counted(stores, image));
+    return Json.streamed(toJson(stores, image));
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
@@ -140,13 +140,13 @@ public final class StoreRoutes {
     List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : image.storeList()) {
       int state = store.meta().getStateValue();
-      boolean shown =
+      boolean included =
           states.isEmpty() ? state != TOMBSTONE : states.contains(String.valueOf(state));
-      if (shown) {
+      if (included) {
         stores.add(store);
       }
     }
-    return Json.streamed(counted(stores, image));
+    return Json.streamed(toJson(stores, image));
   }
 
   /** Lists stores by state name, including the derived states Disconnected and Down. */
@@ -164,10 +164,10 @@ public final class StoreRoutes {
         stores.add(store);
       }
     }
-    return Json.streamed(counted(stores, image));
+    return Json.streamed(toJson(stores, image));
   }
 
-  private static Map<String, Object> counted(List<StoreInfo> stores, ClusterImage image) {
+  private static Map<String, Object> toJson(List<StoreInfo> stores, ClusterImage image) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("count", stores.size());
     json.put("stores", Lists.transform(stores, store -> Json.store(store, image)));
@@ -179,7 +179,7 @@ public final class StoreRoutes {
     if (request.query().containsKey("all")) {
       return HttpResponse.json(
           stores.all().entrySet().stream()
-              .map(one -> describe(one.getValue(), one.getKey()))
+              .map(entry -> describe(entry.getValue(), entry.getKey()))
               .toList());
     }
     String action = request.queryParameter("action", "");
@@ -193,10 +193,10 @@ public final class StoreRoutes {
     return progress(stores.ofAction(action), 0, "the action: " + action);
   }
 
-  private static HttpResponse progress(@Nullable Progress found, long storeId, String asked) {
+  private static HttpResponse progress(@Nullable Progress found, long storeId, String subject) {
     if (found == null) {
       throw new HttpException(
-          404, "[PD:progress:ErrProgressNotFound]no progress found for " + asked);
+          404, "[PD:progress:ErrProgressNotFound]no progress found for " + subject);
     }
     return HttpResponse.json(describe(found, storeId));
   }
@@ -213,13 +213,13 @@ public final class StoreRoutes {
     return json;
   }
 
-  private static HttpResponse one(LeaderSession session, HttpRequest request) {
+  private static HttpResponse get(LeaderSession session, HttpRequest request) {
     ClusterImage image = session.cluster().image();
     StoreInfo store = session.cluster().store(id(request));
     Map<String, Object> json = Json.store(store, image);
     if (request.query().containsKey("missing-replicas")) {
       boolean addsPeers =
-          session.cluster().schedule(coordinator -> coordinator.makeUpObstacle(image) == null);
+          session.cluster().schedule(coordinator -> coordinator.makeUpDisabledReason(image) == null);
       MissingReplicas missing =
           addsPeers
               ? MissingReplicas.of(
@@ -243,8 +243,8 @@ public final class StoreRoutes {
         "The store is set as Offline; it becomes Tombstone once all its regions have been moved.");
   }
 
-  private static HttpResponse forget(LeaderSession session, HttpRequest request) {
-    session.cluster().stores().forgetTombstones();
+  private static HttpResponse removeTombstones(LeaderSession session, HttpRequest request) {
+    session.cluster().stores().deleteTombstones();
     return HttpResponse.json("Remove tombstone successfully.");
   }
 
@@ -271,18 +271,18 @@ public final class StoreRoutes {
 
   private static HttpResponse deleteLabel(LeaderSession session, HttpRequest request) {
     String key = request.bodyText();
-    String bare = key.replace("\"", "").trim();
+    String labelKey = key.replace("\"", "").trim();
     List<StoreLabel> kept = new ArrayList<>();
     for (StoreLabel label : session.cluster().store(id(request)).meta().getLabelsList()) {
-      if (!label.getKey().equalsIgnoreCase(bare)) {
+      if (!label.getKey().equalsIgnoreCase(labelKey)) {
         kept.add(label);
       }
     }
     if (kept.size() == session.cluster().store(id(request)).meta().getLabelsCount()) {
-      throw new HttpException(500, "the label key " + bare + " does not exist");
+      throw new HttpException(500, "the label key " + labelKey + " does not exist");
     }
     session.cluster().setStoreLabels(id(request), kept, true);
-    return HttpResponse.json("The label " + bare + " is deleted for store " + id(request) + ".");
+    return HttpResponse.json("The label " + labelKey + " is deleted for store " + id(request) + ".");
   }
 
   private static HttpResponse setWeight(LeaderSession session, HttpRequest request) {

@@ -24,16 +24,16 @@ import java.util.TreeMap;
 
 /** The route for store load and recent moves between stores. */
 public final class TrendRoutes {
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
   private final Clock clock;
 
-  public TrendRoutes(Leading leading, Clock clock) {
-    this.leading = leading;
+  public TrendRoutes(LeaderOnlyHandlers leaderOnly, Clock clock) {
+    this.leaderOnly = leaderOnly;
     this.clock = clock;
   }
 
   public void addTo(Router router) {
-    router.get("/pd/api/v1/trend", leading.scan(this::trend));
+    router.get("/pd/api/v1/trend", leaderOnly.scan(this::trend));
   }
 
   private HttpResponse trend(LeaderSession session, HttpRequest request) {
@@ -43,23 +43,23 @@ public final class TrendRoutes {
     Map<String, Object> json =
         cluster.schedule(coordinator -> {
           ClusterImage image = cluster.image();
-          Map<String, Object> both = new LinkedHashMap<>();
-          both.put(
+          Map<String, Object> result = new LinkedHashMap<>();
+          result.put(
               "stores",
               image.liveStores().stream().map(s -> store(s, image, coordinator)).toList());
           Map<String, Object> history = new LinkedHashMap<>();
           history.put("start", from);
           history.put("end", now);
           history.put("entries", moves(coordinator, image.nowNanos(), now - from));
-          both.put("history", history);
-          return both;
+          result.put("history", history);
+          return result;
         });
     return Json.streamed(json);
   }
 
   private static Map<String, Object> store(
       StoreInfo store, ClusterImage image, SchedulingCoordinator coordinator) {
-    StoreRegions held = image.regions().onStore(store.id());
+    StoreRegions regions = image.regions().onStore(store.id());
     long maxDown = image.config().schedule().maxStoreDownTime().duration().toNanos();
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", Json.id(store.id()));
@@ -67,8 +67,8 @@ public final class TrendRoutes {
     json.put("state_name", store.stateName(image.nowNanos(), maxDown));
     json.put("capacity", store.stats().getCapacity());
     json.put("available", store.stats().getAvailable());
-    json.put("region_count", held.regionCount());
-    json.put("leader_count", held.leaderCount());
+    json.put("region_count", regions.regionCount());
+    json.put("leader_count", regions.leaderCount());
     if (store.meta().getStartTimestamp() > 0) {
       json.put("start_ts", Units.time(store.meta().getStartTimestamp() * 1000));
     }
@@ -76,13 +76,13 @@ public final class TrendRoutes {
       json.put("last_heartbeat_ts", Units.time(store.meta().getLastHeartbeat() / 1_000_000));
     }
     for (HotKind kind : HotKind.values()) {
-      String word = HotRecord.word(kind);
-      json.put("hot_" + word + "_flow", coordinator.hot().carried(kind, store.id(), false).bytes());
+      String kindName = HotRecord.kindName(kind);
+      json.put("hot_" + kindName + "_flow", coordinator.hot().hotPeerLoad(kind, store.id(), false).bytes());
       List<Double> flows = new ArrayList<>();
       for (HotPeer peer : coordinator.hot().onStore(kind, store.id())) {
         flows.add(peer.load().bytes());
       }
-      json.put("hot_" + word + "_region_flows", flows);
+      json.put("hot_" + kindName + "_region_flows", flows);
     }
     return json;
   }
@@ -118,23 +118,23 @@ public final class TrendRoutes {
   }
 
   private static void count(Operator operator, Map<Move, Integer> counts) {
-    long gains = 0;
-    long loses = 0;
+    long toStore = 0;
+    long fromStore = 0;
     for (OperatorStep step : operator.steps()) {
       switch (step) {
         case OperatorStep.MoveLeader move ->
             counts.merge(new Move(move.fromStore(), move.toStore(), "leader"), 1, Integer::sum);
-        case OperatorStep.AddLearner add -> gains = add.store();
-        case OperatorStep.RemovePeer remove -> loses = remove.store();
+        case OperatorStep.AddLearner add -> toStore = add.store();
+        case OperatorStep.RemovePeer remove -> fromStore = remove.store();
         case OperatorStep.PromoteLearner other -> {}
         case OperatorStep.EnterJoint other -> {}
         case OperatorStep.LeaveJoint other -> {}
         case OperatorStep.MergeRegion other -> {}
-        case OperatorStep.SplitInto other -> {}
+        case OperatorStep.Split other -> {}
       }
     }
-    if (gains != 0 && loses != 0) {
-      counts.merge(new Move(loses, gains, "region"), 1, Integer::sum);
+    if (toStore != 0 && fromStore != 0) {
+      counts.merge(new Move(fromStore, toStore, "region"), 1, Integer::sum);
     }
   }
 }

@@ -17,11 +17,11 @@ import tools.jackson.databind.json.JsonMapper;
  * its constraints.
  *
  * @param line the line number, counted from 1
- * @param meant the known field that it resembles, if any
+ * @param suggestion the known field that it resembles, if any
  */
-public record UnknownField(int line, String name, @Nullable String meant) {
+public record UnknownField(int line, String name, @Nullable String suggestion) {
   /** The fields of placement rules, their batches, groups and bundles. */
-  public static final List<String> OF_PLACEMENT_RULES =
+  public static final List<String> PLACEMENT_RULE_FIELDS =
       List.of(
           ("group_id id index override start_key end_key role is_witness count label_constraints"
                   + " key op values location_labels isolation_level version create_timestamp"
@@ -29,7 +29,7 @@ public record UnknownField(int line, String name, @Nullable String meant) {
               .split(" "));
 
   /** The fields of region label rules and their patches. */
-  static final List<String> OF_LABEL_RULES =
+  static final List<String> LABEL_RULE_FIELDS =
       List.of(
           "id index labels key value ttl start_at rule_type data start_key end_key sets deletes"
               .split(" "));
@@ -57,7 +57,7 @@ public record UnknownField(int line, String name, @Nullable String meant) {
   }
 
   public boolean isTypo() {
-    return meant != null;
+    return suggestion != null;
   }
 
   @Override
@@ -67,6 +67,6 @@ public record UnknownField(int line, String name, @Nullable String meant) {
         + ": unknown field \""
         + name
         + "\""
-        + (meant == null ? "" : "; did you mean \"" + meant + "\"?");
+        + (suggestion == null ? "" : "; did you mean \"" + suggestion + "\"?");
   }
 }

@@ -17,26 +17,26 @@ public final class UnsafeRoutes {
   private static final String FAILED_STORES = "/pd/api/v1/admin/unsafe/remove-failed-stores";
   private static final long TIMEOUT_SECONDS = 600;
 
-  private final Leading leading;
+  private final LeaderOnlyHandlers leaderOnly;
 
-  public UnsafeRoutes(Leading leading) {
-    this.leading = leading;
+  public UnsafeRoutes(LeaderOnlyHandlers leaderOnly) {
+    this.leaderOnly = leaderOnly;
   }
 
   public void addTo(Router router) {
     router
-        .post(FAILED_STORES, leading.handler((session, request) -> begin(session, request, false)))
+        .post(FAILED_STORES, leaderOnly.handler((session, request) -> begin(session, request, false)))
         .post(
             FAILED_STORES + "/dry-run",
-            leading.handler((session, request) -> begin(session, request, true)))
-        .get(FAILED_STORES + "/show", leading.handler(UnsafeRoutes::show));
+            leaderOnly.handler((session, request) -> begin(session, request, true)))
+        .get(FAILED_STORES + "/show", leaderOnly.handler(UnsafeRoutes::show));
   }
 
   private static HttpResponse begin(LeaderSession session, HttpRequest request, boolean dryRun) {
     Map<String, Object> body = Body.object(request);
-    boolean detect = "true".equals(String.valueOf(body.get("auto-detect")));
+    boolean autoDetect = "true".equals(String.valueOf(body.get("auto-detect")));
     Set<Long> stores = new TreeSet<>();
-    if (!detect) {
+    if (!autoDetect) {
       if (!(body.get("stores") instanceof List<?> ids)) {
         throw new HttpException(400, "Store ids are invalid");
       }
@@ -44,9 +44,9 @@ public final class UnsafeRoutes {
     }
     long timeout = body.containsKey("timeout") ? Body.number(body, "timeout") : TIMEOUT_SECONDS;
     if (dryRun) {
-      session.cluster().recovery().preview(stores, timeout, detect);
+      session.cluster().recovery().preview(stores, timeout, autoDetect);
     } else {
-      session.cluster().recovery().begin(stores, timeout, detect);
+      session.cluster().recovery().begin(stores, timeout, autoDetect);
     }
     return HttpResponse.json("Request has been accepted.");
   }

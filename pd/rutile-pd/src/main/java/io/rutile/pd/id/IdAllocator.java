@@ -37,7 +37,7 @@ public final class IdAllocator {
   /**
    * No allocator reaches this value. Skipping past a higher reported ID could exhaust the counter.
    */
-  private static final long MAX_CREDIBLE = 1L << 62;
+  private static final long MAX_PLAUSIBLE_ID = 1L << 62;
 
   private final MetaKv meta;
   private final String path;
@@ -75,8 +75,8 @@ public final class IdAllocator {
 
   /** Records an ID that a store uses. Never blocks. */
   public void observe(long id) {
-    boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastAllocated.get());
-    if (given || id > MAX_CREDIBLE) {
+    boolean wasAllocated = id <= inheritedEnd || (id > skippedEnd && id <= lastAllocated.get());
+    if (wasAllocated || id > MAX_PLAUSIBLE_ID) {
       return;
     }
     if (floor.getAndAccumulate(Math.max(id, skippedEnd) + MARGIN, Math::max) == 0) {
@@ -95,7 +95,7 @@ public final class IdAllocator {
    * @param incomplete whether higher IDs may exist that the store has not seen
    */
   public void continueAfter(long highest, boolean incomplete) {
-    if ((incomplete || highest > inheritedEnd) && highest <= MAX_CREDIBLE) {
+    if ((incomplete || highest > inheritedEnd) && highest <= MAX_PLAUSIBLE_ID) {
       floor.accumulateAndGet(incomplete ? highest + MARGIN : highest, Math::max);
     }
     if (incomplete) {
@@ -137,12 +137,12 @@ public final class IdAllocator {
   /** Like {@link #allocate(long)}, but never blocks: returns 0 if too few IDs are reserved. */
   public long tryAllocate(long count) {
     while (true) {
-      long given = lastAllocated.get();
-      long last = Math.max(given, floor.get()) + count;
+      long current = lastAllocated.get();
+      long last = Math.max(current, floor.get()) + count;
       if (last > durableEnd) {
         return 0;
       }
-      if (lastAllocated.compareAndSet(given, last)) {
+      if (lastAllocated.compareAndSet(current, last)) {
         return last;
       }
     }

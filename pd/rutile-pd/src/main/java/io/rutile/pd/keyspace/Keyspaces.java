@@ -50,7 +50,7 @@ public final class Keyspaces {
   }
 
   /** Whether a keyspace uses keyspace-level GC, with its own safe points and barriers. */
-  public static boolean hasOwnGc(KeyspaceMeta keyspace) {
+  public static boolean usesKeyspaceLevelGc(KeyspaceMeta keyspace) {
     return "keyspace_level".equals(keyspace.getConfigMap().get(GC_TYPE));
   }
 
@@ -90,9 +90,9 @@ public final class Keyspaces {
   }
 
   private static void checkSize(KeyspaceMeta keyspace, int previousBytes) {
-    if (keyspace.getSerializedSize() > Math.max(Stored.RECORD_BYTES_MAX, previousBytes)) {
+    if (keyspace.getSerializedSize() > Math.max(Stored.MAX_RECORD_BYTES, previousBytes)) {
       throw new ClusterException(
-          ErrorType.INVALID_VALUE, "keyspace config exceeds " + Stored.RECORD_BYTES_MAX + " bytes");
+          ErrorType.INVALID_VALUE, "keyspace config exceeds " + Stored.MAX_RECORD_BYTES + " bytes");
     }
   }
 
@@ -136,13 +136,13 @@ public final class Keyspaces {
     checkSize(created, 0);
     lock.lock();
     try {
-      KeyspaceMeta taken = byId(id) instanceof KeyspaceMeta sameId ? sameId : byName(name);
-      if (taken != null) {
+      KeyspaceMeta existing = byId(id) instanceof KeyspaceMeta sameId ? sameId : byName(name);
+      if (existing != null) {
         throw new ClusterException(
             ErrorType.DUPLICATED_ENTRY,
-            "keyspace already exists: " + taken.getName() + ", with ID " + taken.getId());
+            "keyspace already exists: " + existing.getName() + ", with ID " + existing.getId());
       }
-      skipTo(id);
+      reserveUpTo(id);
       save(meta, created, true);
       return created;
     } finally {
@@ -159,7 +159,7 @@ public final class Keyspaces {
   }
 
   /** Makes new keyspaces get IDs above {@code id}. */
-  public void skipTo(long id) {
+  public void reserveUpTo(long id) {
     lock.lock();
     try {
       byte[] last = meta.get(paths.keyspaceAllocId());
@@ -172,20 +172,20 @@ public final class Keyspaces {
   }
 
   /** Restores a keyspace, or a change of its state, that PD has lost. */
-  public void restore(KeyspaceMeta lost) {
+  public void restore(KeyspaceMeta copy) {
     lock.lock();
     try {
-      KeyspaceMeta known = byId(lost.getId());
-      if (known == null && byName(lost.getName()) == null) {
-        skipTo(lost.getId());
-        save(meta.exempt(), lost, true);
-      } else if (known == null || !known.getName().equals(lost.getName())) {
+      KeyspaceMeta known = byId(copy.getId());
+      if (known == null && byName(copy.getName()) == null) {
+        reserveUpTo(copy.getId());
+        save(meta.exempt(), copy, true);
+      } else if (known == null || !known.getName().equals(copy.getName())) {
         LOG.atError()
-            .addKeyValue("keyspace", lost.getName())
-            .addKeyValue("keyspace_id", lost.getId())
+            .addKeyValue("keyspace", copy.getName())
+            .addKeyValue("keyspace_id", copy.getId())
             .log("failed to restore a keyspace: a newer one has taken its name or its ID and data");
-      } else if (lost.getStateChangedAt() > known.getStateChangedAt()) {
-        save(meta.exempt(), lost, false);
+      } else if (copy.getStateChangedAt() > known.getStateChangedAt()) {
+        save(meta.exempt(), copy, false);
       }
     } finally {
       lock.unlock();
@@ -253,23 +253,23 @@ public final class Keyspaces {
   public KeyspaceMeta changeState(int id, KeyspaceState state) {
     lock.lock();
     try {
-      KeyspaceMeta now = load(id);
+      KeyspaceMeta current = load(id);
       if (id == 0) {
         throw ClusterException.unknown("cannot modify the default keyspace's state");
       }
       boolean allowed =
-          switch (now.getState()) {
+          switch (current.getState()) {
             case ENABLED -> state == KeyspaceState.DISABLED;
             case DISABLED -> state == KeyspaceState.ENABLED || state == KeyspaceState.ARCHIVED;
             case ARCHIVED -> state == KeyspaceState.TOMBSTONE;
             case TOMBSTONE, UNRECOGNIZED -> false;
           };
-      if (now.getState() != state && !allowed) {
+      if (current.getState() != state && !allowed) {
         throw ClusterException.unknown(
-            "cannot change keyspace state from " + now.getState() + " to " + state);
+            "cannot change keyspace state from " + current.getState() + " to " + state);
       }
       KeyspaceMeta changed =
-          now.toBuilder().setState(state).setStateChangedAt(clock.wallMillis() / 1000).build();
+          current.toBuilder().setState(state).setStateChangedAt(clock.wallMillis() / 1000).build();
       save(meta.exempt(), changed, false);
       return changed;
     } finally {
@@ -281,7 +281,7 @@ public final class Keyspaces {
    * Changes config items; a null value removes one.
    *
    * @param expected preconditions on the current values; null requires an item to be absent
-   * @param beforeGcSwitch receives the unchanged keyspace if {@link #hasOwnGc} is about to change
+   * @param beforeGcSwitch receives the unchanged keyspace if {@link #usesKeyspaceLevelGc} is about to change
    * @throws ConfigConflictException if a precondition fails, in which case nothing changes
    */
   public KeyspaceMeta changeConfig(
@@ -308,7 +308,7 @@ public final class Keyspaces {
       });
       KeyspaceMeta after = changed.build();
       checkSize(after, before.getSerializedSize());
-      if (hasOwnGc(after) != hasOwnGc(before)) {
+      if (usesKeyspaceLevelGc(after) != usesKeyspaceLevelGc(before)) {
         beforeGcSwitch.accept(before);
       }
       save(meta, after, false);

@@ -50,7 +50,7 @@ public final class DrStateFile implements AutoCloseable {
     try {
       do {
         try {
-          follow();
+          syncFile();
         } catch (IOException e) {
           LOG.atWarn()
               .addKeyValue("path", file)
@@ -65,7 +65,7 @@ public final class DrStateFile implements AutoCloseable {
     }
   }
 
-  private void follow() throws IOException {
+  private void syncFile() throws IOException {
     long id = clusterId.getAsLong();
     byte[] stored = id == 0 ? null : meta.get(new MetaPaths(id).replicationMode());
     if (stored == null || Arrays.equals(stored, written)) {

@@ -19,16 +19,16 @@ public final class ForcedStart {
 
   private final Path directory;
   private final MessageFile<MemberIdentity> file;
-  private final boolean wanted;
+  private final boolean enabled;
 
   /**
    * @param directory the member's data directory
-   * @param wanted whether the setting is on
+   * @param enabled whether the setting is on
    */
-  public ForcedStart(Path directory, boolean wanted) {
+  public ForcedStart(Path directory, boolean enabled) {
     this.directory = directory;
     this.file = MemberSetup.identityFile(directory);
-    this.wanted = wanted;
+    this.enabled = enabled;
   }
 
   /**
@@ -38,7 +38,7 @@ public final class ForcedStart {
    *     data
    */
   public void check() {
-    if (wanted && file.load() == null) {
+    if (enabled && file.load() == null) {
       throw ForceNewCluster.noData(directory);
     }
   }
@@ -50,18 +50,18 @@ public final class ForcedStart {
    */
   public void run(MetaStoreOptions options) {
     MemberIdentity identity = file.load();
-    if (identity == null || (!wanted && !identity.getForced())) {
+    if (identity == null || (!enabled && !identity.getForced())) {
       return;
     }
-    if (wanted && identity.getForced()) {
+    if (enabled && identity.getForced()) {
       LOG.warn(
           "force-new-cluster was applied at an earlier start and is ignored; remove the setting");
       return;
     }
-    if (wanted
+    if (enabled
         && ForceNewCluster.removeOtherMembers(options, new LostReservations(options.clock()))) {
       LOG.warn("force-new-cluster applied: this member is now the only member of the cluster");
     }
-    file.save(identity.toBuilder().setForced(wanted).build());
+    file.save(identity.toBuilder().setForced(enabled).build());
   }
 }

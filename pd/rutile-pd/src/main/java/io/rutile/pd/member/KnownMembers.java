@@ -40,7 +40,7 @@ public final class KnownMembers implements PeerTransport {
    * Whether the member has participated in its Raft group. Its record has client URLs only if it
    * has.
    */
-  static boolean hasRun(MemberIdentity identity) {
+  static boolean hasParticipated(MemberIdentity identity) {
     return identity.getContactsList().stream()
         .anyMatch(
             member -> member.getId() == identity.getMemberId() && member.getClientUrlsCount() > 0);
@@ -50,7 +50,7 @@ public final class KnownMembers implements PeerTransport {
   public void members(List<MemberRecord> members) {
     transport.members(members);
     MemberIdentity next = saved.toBuilder().clearContacts().addAllContacts(members).build();
-    if (hasRun(next) && !next.equals(saved)) {
+    if (hasParticipated(next) && !next.equals(saved)) {
       try {
         file.save(next);
         saved = next;

@@ -59,7 +59,7 @@ public final class LeaderCycle implements AutoCloseable {
   private final PdConfig config;
   private final LocalRecords records;
   private final RandomGenerator random;
-  private final Origins origins;
+  private final DataSources dataSources;
   private final LinkedBlockingQueue<Leadership> changes = new LinkedBlockingQueue<>();
   private final Thread thread;
   private final Thread tsoUpdater;
@@ -69,11 +69,11 @@ public final class LeaderCycle implements AutoCloseable {
   private volatile @Nullable LeaderSession session;
   private volatile long clusterId;
   private volatile @Nullable Timestamps timestamps;
-  private long wantedTerm;
+  private long targetTerm;
   private long loadAttempts;
 
   /** This term's oracle, set even before it serves. */
-  private @Nullable Timestamps started;
+  private @Nullable Timestamps termTimestamps;
 
   /** Whether this process has not seen a leader yet, in which case its data may be an old copy. */
   private boolean coldStart = true;
@@ -81,11 +81,11 @@ public final class LeaderCycle implements AutoCloseable {
   /**
    * The sources of a leader's data, besides the replicated store.
    *
-   * @param founding imports the initial data, if any, into a store that has no cluster ID
+   * @param initialImport imports the initial data, if any, into a store that has no cluster ID
    * @param stores the client with which the first leader after a full restart queries the stores
    *     before it serves
    */
-  public record Origins(long memberId, Consumer<MetaKv> founding, StoreCopies stores) {}
+  public record DataSources(long memberId, Consumer<MetaKv> initialImport, StoreCopies stores) {}
 
   /** The TSO of one leader term, which is available before the session is. */
   public record Timestamps(long term, long clusterId, TimestampOracle oracle) {}
@@ -101,18 +101,18 @@ public final class LeaderCycle implements AutoCloseable {
       ServingLease lease,
       PdConfig config,
       LocalRecords records,
-      Origins origins,
+      DataSources dataSources,
       RandomGenerator random) {
     this.clock = clock;
     this.meta = meta;
     this.lease = lease;
     this.config = config;
     this.records = records;
-    this.origins = origins;
+    this.dataSources = dataSources;
     this.random = random;
     this.thread = Thread.ofVirtual().name("pd-leader").unstarted(this::run);
     this.tsoUpdater = Thread.ofPlatform().daemon().name("pd-tso").unstarted(this::updateTsoLoop);
-    this.housekeeper = Thread.ofVirtual().name("pd-housekeeping").unstarted(this::housekeep);
+    this.housekeeper = Thread.ofVirtual().name("pd-housekeeping").unstarted(this::housekeepingLoop);
   }
 
   public void start() {
@@ -124,8 +124,8 @@ public final class LeaderCycle implements AutoCloseable {
 
   /** The current session, or null unless this member is serving as leader. */
   public @Nullable LeaderSession session() {
-    LeaderSession now = session;
-    return now != null && lease.isValid(now.term()) ? now : null;
+    LeaderSession current = session;
+    return current != null && lease.isValid(current.term()) ? current : null;
   }
 
   /**
@@ -138,8 +138,8 @@ public final class LeaderCycle implements AutoCloseable {
 
   /** The serving oracle, or null unless this member holds the leader lease. */
   public @Nullable Timestamps timestamps() {
-    Timestamps now = timestamps;
-    return now != null && lease.isValid(now.term) ? now : null;
+    Timestamps current = timestamps;
+    return current != null && lease.isValid(current.term) ? current : null;
   }
 
   public TsoMetrics tsoMetrics() {
@@ -162,27 +162,27 @@ public final class LeaderCycle implements AutoCloseable {
       while (running) {
         Leadership change = changes.poll(RETRY_MILLIS, TimeUnit.MILLISECONDS);
         if (change != null) {
-          follow(change);
+          onLeadershipChange(change);
         }
-        if (wantedTerm != 0 && session == null) {
-          guarded("failed to start serving as PD leader", () -> begin(wantedTerm));
+        if (targetTerm != 0 && session == null) {
+          runGuarded("failed to start serving as PD leader", () -> startSession(targetTerm));
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      end();
+      endSession();
     }
   }
 
   private void updateTsoLoop() {
-    Semaphore never = new Semaphore(0);
+    Semaphore sleeper = new Semaphore(0);
     long pauseMillis = config.tsoUpdatePhysicalInterval().toMillis();
     try {
-      while (running && !never.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS)) {
-        Timestamps now = timestamps;
-        if (now != null) {
-          guarded("failed to update the TSO window", now.oracle::update);
+      while (running && !sleeper.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS)) {
+        Timestamps current = timestamps;
+        if (current != null) {
+          runGuarded("failed to update the TSO window", current.oracle::update);
         }
       }
     } catch (InterruptedException e) {
@@ -194,55 +194,55 @@ public final class LeaderCycle implements AutoCloseable {
    * Runs a step and logs its failure. Expected failures are retried later; after any other failure,
    * this member resigns.
    */
-  private void guarded(String failed, Runnable step) {
+  private void runGuarded(String failureMessage, Runnable step) {
     try {
       step.run();
     } catch (RutileException e) {
-      LOG.atWarn().addKeyValue("error", e.getMessage()).log(failed);
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log(failureMessage);
     } catch (RuntimeException e) {
-      LOG.error("{}; resigning PD leadership", failed, e);
+      LOG.error("{}; resigning PD leadership", failureMessage, e);
       meta.store().transferLeadership(0);
     }
   }
 
-  private void follow(Leadership change) {
-    wantedTerm = change.serving() ? change.term() : 0;
+  private void onLeadershipChange(Leadership change) {
+    targetTerm = change.serving() ? change.term() : 0;
     if (!change.serving() && change.leaderId() != 0) {
-      coldStart &= change.leaderId() == origins.memberId;
+      coldStart &= change.leaderId() == dataSources.memberId;
       LOG.atInfo()
           .addKeyValue("leader_id", Long.toUnsignedString(change.leaderId()))
           .addKeyValue("term", change.term())
           .log("PD leader changed");
     }
-    Timestamps now = started;
-    if (now == null || now.term != wantedTerm) {
-      end();
+    Timestamps current = termTimestamps;
+    if (current == null || current.term != targetTerm) {
+      endSession();
     }
   }
 
-  private void begin(long term) {
-    MetaKv own = meta.inTerm(term);
-    long id = establishClusterId(own.exempt());
-    Timestamps serving = started;
+  private void startSession(long term) {
+    MetaKv termMeta = meta.inTerm(term);
+    long id = establishClusterId(termMeta.exempt());
+    Timestamps serving = termTimestamps;
     if (serving == null) {
-      serving = new Timestamps(term, id, startOracle(own, id, term));
-      started = serving;
+      serving = new Timestamps(term, id, startOracle(termMeta, id, term));
+      termTimestamps = serving;
       if (!coldStart) {
         serve(serving);
       }
     }
     loading = ++loadAttempts <= MAX_LOAD_ATTEMPTS;
     try {
-      load(term, id, own, serving);
+      load(term, id, termMeta, serving);
     } finally {
       loading = false;
     }
   }
 
-  private void load(long term, long id, MetaKv own, Timestamps serving) {
+  private void load(long term, long id, MetaKv termMeta, Timestamps serving) {
     LeaderEnvironment environment =
-        new LeaderEnvironment(clock, records, random, LeaderThreads.OWN);
-    LeaderSession loaded = new LeaderSession(environment, term, id, own, serving.oracle, config);
+        new LeaderEnvironment(clock, records, random, LeaderThreads.DEDICATED);
+    LeaderSession loaded = new LeaderSession(environment, term, id, termMeta, serving.oracle, config);
     if (coldStart) {
       catchUpWithStores(loaded);
       serving.oracle.update();
@@ -257,9 +257,9 @@ public final class LeaderCycle implements AutoCloseable {
         .log("PD leader is ready to serve");
   }
 
-  private TimestampOracle startOracle(MetaKv own, long id, long term) {
-    StoredWindow window = new StoredWindow(own, new MetaPaths(id).timestamp());
-    LeaderRecords.begin(own, window, random.nextLong());
+  private TimestampOracle startOracle(MetaKv termMeta, long id, long term) {
+    StoredWindow window = new StoredWindow(termMeta, new MetaPaths(id).timestamp());
+    LeaderRecords.begin(termMeta, window, random.nextLong());
     TimestampOracle oracle =
         new TimestampOracle(
             clock, window, config.tsoSaveInterval().toMillis(), lease, records.timestamps());
@@ -279,7 +279,7 @@ public final class LeaderCycle implements AutoCloseable {
       if (loaded.isBootstrapped()) {
         List<Store> stores =
             loaded.cluster().image().storeList().stream().map(StoreInfo::meta).toList();
-        origins.stores.ask(StoreCopies.addresses(stores)).copies().forEach(merge::merge);
+        dataSources.stores.fetch(StoreCopies.addresses(stores)).copies().forEach(merge::merge);
       }
     } catch (RuntimeException e) {
       loaded.close();
@@ -287,22 +287,22 @@ public final class LeaderCycle implements AutoCloseable {
     }
   }
 
-  private long establishClusterId(MetaKv own) {
+  private long establishClusterId(MetaKv termMeta) {
     if (clusterId() == 0) {
-      origins.founding.accept(own);
+      dataSources.initialImport.accept(termMeta);
     }
     long known = clusterId();
     if (known != 0) {
       return known;
     }
     long generated = (clock.wallMillis() / 1000 << 32) | (random.nextInt() & 0xFFFFFFFFL);
-    own.putIfAbsent(MetaPaths.CLUSTER_ID, MetaKv.number(generated));
+    termMeta.putIfAbsent(MetaPaths.CLUSTER_ID, MetaKv.number(generated));
     return clusterId();
   }
 
-  private void end() {
-    Timestamps stopping = started;
-    started = null;
+  private void endSession() {
+    Timestamps stopping = termTimestamps;
+    termTimestamps = null;
     timestamps = null;
     if (stopping != null) {
       stopping.oracle.stop();
@@ -315,19 +315,19 @@ public final class LeaderCycle implements AutoCloseable {
     }
   }
 
-  private void housekeep() {
-    Semaphore never = new Semaphore(0);
+  private void housekeepingLoop() {
+    Semaphore sleeper = new Semaphore(0);
     LeaderSession last = null;
     HistoryCompactor history = new HistoryCompactor(clock, meta.store());
     long nextPriorityCheck = clock.monotonicNanos();
     try {
-      while (running && !never.tryAcquire(HOUSEKEEPING_NANOS, TimeUnit.NANOSECONDS)) {
-        LeaderSession now = session();
-        if (now == null) {
+      while (running && !sleeper.tryAcquire(HOUSEKEEPING_NANOS, TimeUnit.NANOSECONDS)) {
+        LeaderSession current = session();
+        if (current == null) {
           continue;
         }
-        if (now != last) {
-          last = now;
+        if (current != last) {
+          last = current;
           history = new HistoryCompactor(clock, meta.store());
           nextPriorityCheck = clock.monotonicNanos() + PRIORITY_CHECK_NANOS;
         }
@@ -335,21 +335,21 @@ public final class LeaderCycle implements AutoCloseable {
         if (checkPriority) {
           nextPriorityCheck += PRIORITY_CHECK_NANOS;
         }
-        housekeepOnce(now, history, checkPriority);
+        runHousekeeping(current, history, checkPriority);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void housekeepOnce(LeaderSession now, HistoryCompactor history, boolean checkPriority) {
+  private void runHousekeeping(LeaderSession current, HistoryCompactor history, boolean checkPriority) {
     try {
-      new CopyMerge(now).drainInbox();
-      LeaderRecords.publishSkew(now.meta(), now.oracle().skewMillis());
-      now.housekeep();
+      new CopyMerge(current).drainInbox();
+      LeaderRecords.publishSkew(current.meta(), current.oracle().skewMillis());
+      current.runMaintenance();
       history.run();
       if (checkPriority) {
-        LeaderPriorities.check(meta, now.clusterId());
+        LeaderPriorities.check(meta, current.clusterId());
       }
     } catch (RutileException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("PD background job failed; retrying");

@@ -27,7 +27,7 @@ public final class MemberFiles {
   }
 
   /** The directory of a member's files within PD's data directory. */
-  public static Path in(Path dataDirectory) {
+  public static Path memberDirectory(Path dataDirectory) {
     return dataDirectory.resolve("pd");
   }
 
@@ -78,7 +78,7 @@ public final class MemberFiles {
               + raftLog(directory)
               + ": mount or restore it. If it is lost, delete the member and start it with an empty"
               + " directory and --join");
-    } else if (!hasSnapshot && KnownMembers.hasRun(identity)) {
+    } else if (!hasSnapshot && KnownMembers.hasParticipated(identity)) {
       throw incomplete(directory, "its snapshot");
     }
   }

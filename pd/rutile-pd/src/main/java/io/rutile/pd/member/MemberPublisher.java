@@ -32,7 +32,7 @@ public final class MemberPublisher implements AutoCloseable {
   private final Thread thread;
   private volatile boolean running = true;
   private volatile boolean peerUrlPublished;
-  private List<String> warnedOf = List.of();
+  private List<String> warnedUrls = List.of();
 
   public MemberPublisher(RaftMetaStore store, LeaderClient leader, MemberRecord self) {
     this.store = store;
@@ -74,8 +74,8 @@ public final class MemberPublisher implements AutoCloseable {
     if (store.members().size() > 1
         && !urls.isEmpty()
         && !urls.equals(self.getPeerUrlsList())
-        && !urls.equals(warnedOf)) {
-      warnedOf = urls;
+        && !urls.equals(warnedUrls)) {
+      warnedUrls = urls;
       LOG.atWarn()
           .addKeyValue("recorded", urls)
           .addKeyValue("advertised", self.getPeerUrlsList())
@@ -103,13 +103,13 @@ public final class MemberPublisher implements AutoCloseable {
    * empty log waits, because the others treat its record as proof that its log has entries.
    */
   public CompletionStage<Void> publish() {
-    Leadership now = store.leadership();
-    boolean leaderless = now.leaderId() == 0 || (now.leaderId() == self.getId() && !now.serving());
+    Leadership leadership = store.leadership();
+    boolean leaderless = leadership.leaderId() == 0 || (leadership.leaderId() == self.getId() && !leadership.serving());
     if (isPublished() || leaderless || store.isBlankFounder()) {
       return CompletableFuture.completedFuture(null);
     }
     MemberRecord record = peerUrlPublished ? withoutPeerUrls(self) : self;
-    return now.serving() ? store.updateMember(record) : leader.publish(now.leaderId(), record);
+    return leadership.serving() ? store.updateMember(record) : leader.publish(leadership.leaderId(), record);
   }
 
   private void awaitPublish() {

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The other members remove this member. It does not vote on the removal, so the commit proves
  *       that the others have a majority and every entry, and makes its lost votes irrelevant. Until
- *       then its files are untouched. It first records the request in {@code removing}, so that a
+ *       then its files are untouched. It first records the request in {@code pendingRemoval}, so that a
  *       start after a crash can distinguish this removal from a removal by an operator, which is
  *       final.
  *   <li>Its identity becomes {@link #RETIRED}, so that a start after a crash resumes here instead
@@ -54,16 +54,16 @@ public final class MemberRebuild {
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
   /** With fewer members, the others cannot form a majority. */
-  private static final int MEMBERS_MIN = 3;
+  private static final int MIN_MEMBERS = 3;
 
   /**
    * The member's configuration.
    *
    * @param seeds URLs of other members, in case the files list none
    */
-  public record Self(Path directory, String name, String peerUrl, List<String> seeds) {}
+  public record MemberConfig(Path directory, String name, String peerUrl, List<String> seeds) {}
 
-  private final Self self;
+  private final MemberConfig self;
   private final CorruptionException corruption;
   private final ChannelOptions options;
   private final Clock clock;
@@ -74,31 +74,31 @@ public final class MemberRebuild {
   private final @Nullable MemberIdentity identity;
 
   /** The members listed in the files. */
-  private final List<MemberRecord> known;
+  private final List<MemberRecord> knownMembers;
 
   /** The identity whose removal was requested, kept because the response may be lost. */
-  private @Nullable MemberIdentity removing;
+  private @Nullable MemberIdentity pendingRemoval;
 
   public MemberRebuild(
-      Self self, CorruptionException corruption, ChannelOptions options, Clock clock) {
+      MemberConfig self, CorruptionException corruption, ChannelOptions options, Clock clock) {
     this.self = self;
     this.corruption = corruption;
     this.options = options;
     this.clock = clock;
     this.identityFile = MemberSetup.identityFile(self.directory());
-    this.identity = readable(identityFile).orElse(null);
+    this.identity = tryLoad(identityFile).orElse(null);
     this.removingFile =
         new MessageFile<>(
             self.directory().resolve(REMOVING_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
-    this.removing = readable(removingFile).orElse(null);
+    this.pendingRemoval = tryLoad(removingFile).orElse(null);
     var snapshot = MemberFiles.snapshotFile(self.directory());
-    this.known =
+    this.knownMembers =
         identity != null && identity.getContactsCount() > 0
             ? identity.getContactsList()
-            : readable(snapshot).map(MetaSnapshot::getMembersList).orElse(List.of());
+            : tryLoad(snapshot).map(MetaSnapshot::getMembersList).orElse(List.of());
   }
 
-  private static <M extends MessageLite> Optional<M> readable(MessageFile<M> file) {
+  private static <M extends MessageLite> Optional<M> tryLoad(MessageFile<M> file) {
     try {
       return Optional.ofNullable(file.load());
     } catch (CorruptionException e) {
@@ -123,24 +123,24 @@ public final class MemberRebuild {
   public void run() {
     LOG.error(
         "PD member failed to start because its data is corrupt; trying to rebuild it", corruption);
-    Path aside = self.directory().resolve("corrupt");
+    Path quarantineDir = self.directory().resolve("corrupt");
     try {
       MemberIdentity retired = identity;
       if (retired == null || retired.getMemberId() != RETIRED) {
         retired = awaitRemoval().toBuilder().setMemberId(RETIRED).build();
-        retire(retired, aside);
+        retire(retired, quarantineDir);
       }
-      setAside(aside);
+      moveToQuarantine(quarantineDir);
       List<String> others = otherUrls(retired.getContactsList()).toList();
       MemberIdentity joined =
           JoinClient.join(clock, options, others, self.name(), List.of(self.peerUrl()));
       identityFile.save(joined);
       LOG.atWarn()
           .addKeyValue("member_id", Long.toUnsignedString(joined.getMemberId()))
-          .addKeyValue("old_files", aside)
+          .addKeyValue("old_files", quarantineDir)
           .log("rebuilding the PD member from the others under a new ID");
     } catch (IOException e) {
-      throw new UncheckedIOException("failed to move corrupt files to " + aside, e);
+      throw new UncheckedIOException("failed to move corrupt files to " + quarantineDir, e);
     }
   }
 
@@ -152,12 +152,12 @@ public final class MemberRebuild {
 
   private MemberIdentity awaitRemoval() {
     List<String> urls =
-        Stream.concat(otherUrls(known), self.seeds().stream())
+        Stream.concat(otherUrls(knownMembers), self.seeds().stream())
             .filter(url -> !url.equals(self.peerUrl()))
             .distinct()
             .toList();
-    if (urls.isEmpty() || (!known.isEmpty() && known.size() < MEMBERS_MIN)) {
-      throw refusal("the cluster has no majority without it");
+    if (urls.isEmpty() || (!knownMembers.isEmpty() && knownMembers.size() < MIN_MEMBERS)) {
+      throw cannotRebuild("the cluster has no majority without it");
     }
     try (MemberCalls calls = new MemberCalls(options)) {
       long nextLogNanos = clock.monotonicNanos();
@@ -178,29 +178,29 @@ public final class MemberRebuild {
         }
       } while (clock.awaitMonotonic(clock.monotonicNanos() + RETRY.toNanos()));
     }
-    throw refusal("it was interrupted");
+    throw cannotRebuild("it was interrupted");
   }
 
   private MemberIdentity remove(MemberCalls calls, String url) throws IOException {
     MemberListResponse list = calls.list(url);
     long groupId = list.getHeader().getClusterId();
     if (identity != null && identity.getGroupId() != groupId) {
-      throw refusal(url + " belongs to another cluster");
+      throw cannotRebuild(url + " belongs to another cluster");
     }
     Member listed = list.getMembersList().stream().filter(this::isSelf).findFirst().orElse(null);
     if (listed == null) {
-      if (removing == null || !isRemoved(removing, list)) {
-        throw refusal("the cluster at " + url + " has no such member");
+      if (pendingRemoval == null || !isRemoved(pendingRemoval, list)) {
+        throw cannotRebuild("the cluster at " + url + " has no such member");
       }
-      return removing;
+      return pendingRemoval;
     }
-    if (listed.getPeerURLsList().stream().anyMatch(own -> answersAs(calls, own, listed))) {
-      throw refusal("another process is running as " + self.name());
+    if (listed.getPeerURLsList().stream().anyMatch(peerUrl -> isRunningAt(calls, peerUrl, listed))) {
+      throw cannotRebuild("another process is running as " + self.name());
     }
     MemberIdentity requested = JoinClient.identity(groupId, listed, list.getMembersList());
-    if (!requested.equals(removing)) {
+    if (!requested.equals(pendingRemoval)) {
       removingFile.save(requested);
-      removing = requested;
+      pendingRemoval = requested;
     }
     calls.remove(url, listed.getID());
     return requested;
@@ -220,38 +220,38 @@ public final class MemberRebuild {
         : member.getName().equals(self.name()) && member.getPeerURLsList().contains(self.peerUrl());
   }
 
-  private static boolean answersAs(MemberCalls calls, String url, Member member) {
+  private static boolean isRunningAt(MemberCalls calls, String url, Member member) {
     return calls
         .probe(url)
         .filter(list -> list.getHeader().getMemberId() == member.getID())
         .isPresent();
   }
 
-  private void retire(MemberIdentity retired, Path aside) throws IOException {
-    if (Directories.mayExist(aside)) {
-      Directories.delete(aside);
+  private void retire(MemberIdentity retired, Path quarantineDir) throws IOException {
+    if (Directories.mayExist(quarantineDir)) {
+      Directories.delete(quarantineDir);
     }
-    Files.createDirectories(aside);
+    Files.createDirectories(quarantineDir);
     Path old = self.directory().resolve(MemberSetup.IDENTITY_FILE);
     if (Directories.mayExist(old)) {
-      Files.copy(old, aside.resolve(MemberSetup.IDENTITY_FILE));
+      Files.copy(old, quarantineDir.resolve(MemberSetup.IDENTITY_FILE));
     }
     identityFile.save(retired);
   }
 
-  private void setAside(Path aside) throws IOException {
-    Files.createDirectories(aside);
+  private void moveToQuarantine(Path quarantineDir) throws IOException {
+    Files.createDirectories(quarantineDir);
     for (Path file :
         List.of(MemberFiles.snapshot(self.directory()), MemberFiles.raftLog(self.directory()))) {
       if (Directories.mayExist(file)) {
-        Files.move(file, aside.resolve(file.getFileName()));
+        Files.move(file, quarantineDir.resolve(file.getFileName()));
       }
     }
-    Directories.force(aside);
+    Directories.force(quarantineDir);
     Directories.force(self.directory());
   }
 
-  private MetaStoreException refusal(String reason) {
+  private MetaStoreException cannotRebuild(String reason) {
     return new MetaStoreException(
         MetaStoreException.Kind.MEMBER,
         corruption.getMessage()

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * file takes precedence over the flags.
  *
  * @param groupId the ID that distinguishes this Raft group's messages from another's
- * @param founding the store's initial state, used if it has no data yet
+ * @param bootstrap the store's initial state, used if it has no data yet
  */
-public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
+public record MemberSetup(long groupId, long memberId, Bootstrap bootstrap) {
   static final String IDENTITY_FILE = "identity";
 
   /** The settings from which an initial member derives its identity. */
@@ -30,30 +30,30 @@ public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
    * Loads the identity, or creates and persists one. Blocks while joining.
    *
    * @param joins whether a new member joins by calling {@code join}
-   * @param founds whether a new member that does not join may create a cluster
+   * @param mayCreateCluster whether a new member that does not join may create a cluster
    * @throws MetaStoreException MEMBER if the member has no identity and may do neither
    */
-  public static MemberSetup establish(
-      Path directory, Flags flags, boolean joins, boolean founds, Supplier<MemberIdentity> join) {
+  public static MemberSetup loadOrCreate(
+      Path directory, Flags flags, boolean joins, boolean mayCreateCluster, Supplier<MemberIdentity> join) {
     MessageFile<MemberIdentity> file = identityFile(directory);
     MemberIdentity known = file.load();
-    List<MemberRecord> founders = founders(flags, known);
+    List<MemberRecord> initialMembers = initialMembers(flags, known);
     if (known == null) {
-      if (!joins && !founds) {
+      if (!joins && !mayCreateCluster) {
         throw new MetaStoreException(
             MetaStoreException.Kind.MEMBER,
             "initial-cluster-state is \"existing\", but there is no member data in "
                 + directory
                 + " and join is not set");
       }
-      known = joins ? join.get() : founder(flags, founders);
+      known = joins ? join.get() : initialIdentity(flags, initialMembers);
       file.save(known);
     }
-    Bootstrap founding =
+    Bootstrap bootstrap =
         known.getContactsCount() > 0
             ? Bootstrap.joining(known.getContactsList())
-            : Bootstrap.of(founders);
-    return new MemberSetup(known.getGroupId(), known.getMemberId(), founding);
+            : Bootstrap.of(initialMembers);
+    return new MemberSetup(known.getGroupId(), known.getMemberId(), bootstrap);
   }
 
   static MessageFile<MemberIdentity> identityFile(Path directory) {
@@ -65,7 +65,7 @@ public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
    * Returns the initial members. Several members derive their IDs from the flags, because they must
    * agree without communicating. A single member's ID is random.
    */
-  private static List<MemberRecord> founders(Flags flags, @Nullable MemberIdentity known) {
+  private static List<MemberRecord> initialMembers(Flags flags, @Nullable MemberIdentity known) {
     if (flags.initialCluster().size() > 1) {
       return MemberIds.parse(flags.initialCluster());
     }
@@ -81,13 +81,13 @@ public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
             .build());
   }
 
-  private static MemberIdentity founder(Flags flags, List<MemberRecord> founders) {
+  private static MemberIdentity initialIdentity(Flags flags, List<MemberRecord> initialMembers) {
     String name = flags.name();
-    for (MemberRecord founder : founders) {
-      if (founder.getName().equals(name)) {
+    for (MemberRecord member : initialMembers) {
+      if (member.getName().equals(name)) {
         return MemberIdentity.newBuilder()
-            .setGroupId(MemberIds.group(founders, flags.token()))
-            .setMemberId(founder.getId())
+            .setGroupId(MemberIds.group(initialMembers, flags.token()))
+            .setMemberId(member.getId())
             .build();
       }
     }

@@ -43,15 +43,15 @@ public final class ReadinessWatch implements AutoCloseable {
   }
 
   private void check() {
-    String problem = problem();
-    if (problem == null) {
+    String reason = notReadyReason();
+    if (reason == null) {
       if (failedChecks > 0) {
         LOG.info("this PD member is ready");
       }
       failedChecks = 0;
     } else if (failedChecks++ % CHECKS_PER_WARNING == 0) {
       LOG.atWarn()
-          .addKeyValue("reason", problem)
+          .addKeyValue("reason", reason)
           .addKeyValue("leader_id", Long.toUnsignedString(store.leadership().leaderId()))
           .log("this PD member is not ready");
     }
@@ -59,7 +59,7 @@ public final class ReadinessWatch implements AutoCloseable {
     read = store.readBarrier().toCompletableFuture();
   }
 
-  private @Nullable String problem() {
+  private @Nullable String notReadyReason() {
     if (read.state() == Future.State.SUCCESS) {
       return store.isVoter(memberId) ? null : "it has not been promoted to a voter yet";
     }

@@ -12,7 +12,7 @@ import java.util.Set;
  * <p>Owned by: the health check's thread.
  */
 final class CorruptionWatch {
-  private static final long MEMORY_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
+  private static final long RETENTION_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
 
   /**
    * How long corruption may last before the repair counts as stuck. A repair removes its next
@@ -20,7 +20,7 @@ final class CorruptionWatch {
    */
   private static final long STUCK_TICKS = Duration.ofMinutes(5).dividedBy(Probe.TICK);
 
-  private static final int CAUSES_MAX = 8;
+  private static final int MAX_CAUSES = 8;
 
   enum State {
     NONE,
@@ -32,7 +32,7 @@ final class CorruptionWatch {
   private final Set<String> causes = new LinkedHashSet<>();
   private int lastReplicas;
   private long corruptTicks;
-  private long soundTicks = MEMORY_TICKS;
+  private long healthyTicks = RETENTION_TICKS;
 
   /**
    * @param replicas the number of replicas that the store's last heartbeat listed as corrupt
@@ -45,12 +45,12 @@ final class CorruptionWatch {
     }
     lastReplicas = replicas;
     corruptTicks = corrupt ? corruptTicks + 1 : 0;
-    soundTicks = corrupt ? 0 : soundTicks + 1;
-    if (soundTicks >= MEMORY_TICKS) {
+    healthyTicks = corrupt ? 0 : healthyTicks + 1;
+    if (healthyTicks >= RETENTION_TICKS) {
       causes.clear();
     }
     for (String cause : reported) {
-      if (causes.size() < CAUSES_MAX) {
+      if (causes.size() < MAX_CAUSES) {
         causes.add(cause);
       }
     }
@@ -60,12 +60,12 @@ final class CorruptionWatch {
     if (corruptTicks > 0) {
       return corruptTicks >= STUCK_TICKS ? State.STUCK : State.REPAIRING;
     }
-    return soundTicks < MEMORY_TICKS ? State.REPAIRED : State.NONE;
+    return healthyTicks < RETENTION_TICKS ? State.REPAIRED : State.NONE;
   }
 
   /** Marks this store as suspect, because it replaces a corrupt store. */
-  void inherit() {
-    soundTicks = 0;
+  void markSuspect() {
+    healthyTicks = 0;
   }
 
   List<String> causes() {

@@ -11,9 +11,9 @@ import io.rutile.base.text.Texts;
 public record Event(long millis, String type, String text) {
   static final String OPERATOR = "operator";
 
-  private static final int TEXT_CHARS = 300;
+  private static final int MAX_TEXT_CHARS = 300;
 
   public Event {
-    text = Texts.abbreviate(text, TEXT_CHARS);
+    text = Texts.abbreviate(text, MAX_TEXT_CHARS);
   }
 }

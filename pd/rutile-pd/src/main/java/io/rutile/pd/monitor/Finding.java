@@ -95,7 +95,7 @@ public record Finding(
         kind, severity, subject, summary, advice, details, count, affected, sinceMillis);
   }
 
-  Finding since(long millis) {
+  Finding withStartTime(long millis) {
     return new Finding(kind, severity, subject, summary, advice, details, regions, ranges, millis);
   }
 }

@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param blocker the oldest barrier or transaction that is holding back a safe point
  * @param hasTidb whether a TiDB server is registered
  */
-record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean hasTidb) {
+record GcStatus(long safePointMillis, GcStates.@Nullable Blocker blocker, boolean hasTidb) {
   /** How long GC may make no progress before it counts as stalled: six of TiDB's GC rounds. */
   static final long STALL_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-  private static final int NAME_CHARS = 200;
+  private static final int MAX_NAME_CHARS = 200;
 
   static GcStatus read(GcStates gc) {
     List<GcStates.State> states = gc.allStates();
@@ -34,10 +34,10 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean h
         states.stream()
             .flatMap(state ->
                 gc
-                    .oldestHold(state.scope())
-                    .filter(hold -> state.txnSafePoint() == 0 || hold.ts() <= state.txnSafePoint())
+                    .oldestBlocker(state.scope())
+                    .filter(candidate -> state.txnSafePoint() == 0 || candidate.ts() <= state.txnSafePoint())
                     .stream())
-            .min(Comparator.comparingLong(GcStates.Hold::ts))
+            .min(Comparator.comparingLong(GcStates.Blocker::ts))
             .orElse(null),
         states.stream().anyMatch(state -> gc.hasTidb(state.scope())));
   }
@@ -49,15 +49,15 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean h
    *     advanced, or 0 if there was none
    */
   Optional<Finding> finding(long garbageSinceMillis, long nowMillis) {
-    long heldMillis = blocker == null ? 0 : nowMillis - TimeStamp.physicalMillis(blocker.ts());
-    if (blocker != null && heldMillis > STALL_MILLIS) {
+    long blockedMillis = blocker == null ? 0 : nowMillis - TimeStamp.physicalMillis(blocker.ts());
+    if (blocker != null && blockedMillis > STALL_MILLIS) {
       return Optional.of(
           stalled(
-                  "GC is held back by " + Words.duration(heldMillis),
+                  "GC is held back by " + Words.duration(blockedMillis),
                   "Old versions pile up and slow down scans. Resume or remove the backup, changefeed"
                       + " or transaction that holds it; `rutile pd-ctl service-gc-safepoint` lists the"
                       + " services.")
-              .withDetails(List.of("Held by " + Texts.abbreviate(blocker.id(), NAME_CHARS))));
+              .withDetails(List.of("Held by " + Texts.abbreviate(blocker.id(), MAX_NAME_CHARS))));
     }
     if (garbageSinceMillis == 0 || nowMillis - garbageSinceMillis <= STALL_MILLIS) {
       return Optional.empty();

@@ -43,7 +43,7 @@ final class HealthCheck {
   private final LeaderSession session;
   private final Servers servers;
   private final Clock clock;
-  private final OpenFindings open;
+  private final OpenFindings openFindings;
   private final LongSupplier garbageSinceMillis;
   private final MemberWatch members;
 
@@ -64,12 +64,12 @@ final class HealthCheck {
       LeaderSession session,
       Servers servers,
       Clock clock,
-      OpenFindings open,
+      OpenFindings openFindings,
       LongSupplier garbageSinceMillis) {
     this.session = session;
     this.servers = servers;
     this.clock = clock;
-    this.open = open;
+    this.openFindings = openFindings;
     this.garbageSinceMillis = garbageSinceMillis;
     this.members = new MemberWatch(servers);
     this.diagnosis = Diagnosis.pending(clock.wallMillis());
@@ -98,9 +98,9 @@ final class HealthCheck {
       findings.addAll(
           SchedulingFindings.of(
               session.cluster().scheduling().stalls(), session.cluster().storeProgress().all()));
-      findings.addAll(guarded("log backup", () -> checkLogBackup(now)));
+      findings.addAll(runGuarded("log backup", () -> checkLogBackup(now)));
       if (due) {
-        gcFindings = guarded("GC", () -> checkGc(now));
+        gcFindings = runGuarded("GC", () -> checkGc(now));
       }
       findings.addAll(gcFindings);
     } else {
@@ -113,7 +113,7 @@ final class HealthCheck {
               "Start one with `rutile tikv-server --pd` and this PD's address."));
     }
     diagnosis =
-        Diagnosis.of(now, open.update(findings, now), conditions, regions).withScrubs(scrubs());
+        Diagnosis.of(now, openFindings.update(findings, now), conditions, regions).withScrubs(scrubs());
   }
 
   private Map<Long, Vitals.Scrub> scrubs() {
@@ -149,7 +149,7 @@ final class HealthCheck {
             new StoreWatch(
                 store, servers.fetcher(), url, watch == null && !session.isInherited(store));
         if (suspectAddresses.contains(store.meta().getAddress())) {
-          watch.corruption().inherit();
+          watch.corruption().markSuspect();
         }
       }
       watch.tick(store);
@@ -161,10 +161,10 @@ final class HealthCheck {
       current.put(store.id(), watch);
     }
     stores = current;
-    boolean probesWork = current.values().stream().anyMatch(StoreWatch::hasAnswered);
+    boolean anyProbeAnswered = current.values().stream().anyMatch(StoreWatch::hasAnswered);
     List<Finding> findings = new ArrayList<>();
     current.forEach((id, watch) -> {
-      StoreCondition condition = watch.condition(probesWork);
+      StoreCondition condition = watch.condition(anyProbeAnswered);
       conditions.put(id, condition);
       findings.addAll(StoreFindings.of(watch, condition, image));
     });
@@ -233,7 +233,7 @@ final class HealthCheck {
    * Runs a check, and turns its failure into a finding. Clients write the keys that these checks
    * read, and a corrupt key must not hide other findings.
    */
-  private static List<Finding> guarded(String what, Supplier<List<Finding>> check) {
+  private static List<Finding> runGuarded(String subject, Supplier<List<Finding>> check) {
     try {
       return check.get();
     } catch (RutileException e) {
@@ -241,8 +241,8 @@ final class HealthCheck {
           Finding.of(
               Kind.UNKNOWN,
               Severity.WARNING,
-              what,
-              "The state of " + what + " cannot be read",
+              subject,
+              "The state of " + subject + " cannot be read",
               "Repair or delete the key in PD's etcd API.");
       return List.of(failed.withDetails(List.of(String.valueOf(e.getMessage()))));
     }

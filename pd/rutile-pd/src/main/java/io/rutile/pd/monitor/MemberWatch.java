@@ -18,19 +18,19 @@ final class MemberWatch {
   static final int UNREADY_REPLIES = 30;
 
   /** One member's readiness, from its replies. */
-  private static final class Watched {
+  private static final class MemberState {
     final Probe probe;
     int unreadyReplies;
     String reason = "";
 
-    Watched(Probe probe) {
+    MemberState(Probe probe) {
       this.probe = probe;
     }
 
     /**
      * Records a reply. A release without the readiness endpoint returns 404, which counts as ready.
      */
-    boolean take(Fetcher.Reply reply) {
+    boolean onReply(Fetcher.Reply reply) {
       unreadyReplies = reply.status() >= 500 ? unreadyReplies + 1 : 0;
       reason = new String(reply.body(), StandardCharsets.UTF_8).strip();
       return true;
@@ -38,7 +38,7 @@ final class MemberWatch {
   }
 
   private final Servers servers;
-  private Map<String, Watched> probes = Map.of();
+  private Map<String, MemberState> probes = Map.of();
 
   MemberWatch(Servers servers) {
     this.servers = servers;
@@ -46,20 +46,20 @@ final class MemberWatch {
 
   List<Finding> tick() {
     List<Finding> findings = new ArrayList<>();
-    Map<String, Watched> current = new HashMap<>();
+    Map<String, MemberState> current = new HashMap<>();
     for (Member member : servers.members().get()) {
       if (member.getName().equals(servers.self()) || member.getClientUrlsCount() == 0) {
         continue;
       }
       String url = member.getClientUrls(0) + "/pd/api/v2/ready";
-      Watched watched = probes.getOrDefault(url, new Watched(new Probe(servers.fetcher(), url)));
-      current.put(url, watched);
-      watched.probe.tick(watched::take);
-      if (watched.probe.silentTicks() >= Probe.SILENT_TICKS) {
-        watched.unreadyReplies = 0;
-        findings.add(down(member).withDetails(List.of(watched.probe.failure())));
-      } else if (watched.unreadyReplies >= UNREADY_REPLIES) {
-        findings.add(unready(member).withDetails(List.of("GET " + url + ": " + watched.reason)));
+      MemberState state = probes.getOrDefault(url, new MemberState(new Probe(servers.fetcher(), url)));
+      current.put(url, state);
+      state.probe.tick(state::onReply);
+      if (state.probe.silentTicks() >= Probe.SILENT_TICKS) {
+        state.unreadyReplies = 0;
+        findings.add(down(member).withDetails(List.of(state.probe.failure())));
+      } else if (state.unreadyReplies >= UNREADY_REPLIES) {
+        findings.add(unready(member).withDetails(List.of("GET " + url + ": " + state.reason)));
       }
     }
     probes = current;

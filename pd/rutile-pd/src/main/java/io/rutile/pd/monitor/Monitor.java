@@ -52,8 +52,8 @@ public final class Monitor implements AutoCloseable {
     this.clock = clock;
     this.threads =
         List.of(
-            repeating("pd-health-check", Probe.TICK, this::check),
-            repeating("pd-recorder", LoadHistory.INTERVAL, this::record));
+            periodicThread("pd-health-check", Probe.TICK, this::check),
+            periodicThread("pd-recorder", LoadHistory.INTERVAL, this::record));
   }
 
   public void start() {
@@ -94,34 +94,34 @@ public final class Monitor implements AutoCloseable {
       }
     } else {
       ticksWithoutSession = 0;
-      termOf(session).orElseGet(() -> begin(session)).check.tick();
+      termOf(session).orElseGet(() -> startTerm(session)).check.tick();
     }
   }
 
-  private Term begin(LeaderSession session) {
+  private Term startTerm(LeaderSession session) {
     String text = "PD member " + servers.self() + " became the leader in term " + session.term();
     timeline.add(new Event(clock.wallMillis(), "election", text));
     Recorder recorder = new Recorder(session, servers, clock, timeline);
     OpenFindings open = new OpenFindings(timeline::add);
     HealthCheck check =
         new HealthCheck(session, servers, clock, open, recorder::garbageSinceMillis);
-    Term begun = new Term(session, check, recorder);
-    term = begun;
-    return begun;
+    Term started = new Term(session, check, recorder);
+    term = started;
+    return started;
   }
 
   private void record() {
     termOf(sessions.get()).ifPresent(current -> current.recorder.record(current.check.survey()));
   }
 
-  private static Thread repeating(String name, Duration pause, Runnable round) {
+  private static Thread periodicThread(String name, Duration interval, Runnable task) {
     return Thread.ofVirtual()
         .name(name)
         .unstarted(() -> {
-          Semaphore never = new Semaphore(0);
+          Semaphore sleeper = new Semaphore(0);
           try {
-            while (!never.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS)) {
-              runGuarded(round);
+            while (!sleeper.tryAcquire(interval.toMillis(), TimeUnit.MILLISECONDS)) {
+              runGuarded(task);
             }
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -129,9 +129,9 @@ public final class Monitor implements AutoCloseable {
         });
   }
 
-  private static void runGuarded(Runnable round) {
+  private static void runGuarded(Runnable task) {
     try {
-      round.run();
+      task.run();
     } catch (RutileException | CancellationException e) {
       // Expected when leadership ends during a round.
       LOG.atInfo().addKeyValue("error", e.getMessage()).log("failed to record dashboard history");

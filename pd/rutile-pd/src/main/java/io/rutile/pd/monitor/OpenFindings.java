@@ -24,16 +24,16 @@ final class OpenFindings {
     for (Finding finding : findings) {
       Finding known = open.get(finding.identity());
       current.put(
-          finding.identity(), finding.since(known == null ? nowMillis : known.sinceMillis()));
+          finding.identity(), finding.withStartTime(known == null ? nowMillis : known.sinceMillis()));
       if (known == null) {
         report(finding, new Event(nowMillis, finding.severity().toString(), finding.summary()));
       }
     }
     open.forEach((identity, finding) -> {
       if (!current.containsKey(identity)) {
-        String lasted = Words.duration(nowMillis - finding.sinceMillis());
+        String duration = Words.duration(nowMillis - finding.sinceMillis());
         report(
-            finding, new Event(nowMillis, "ended", finding.summary() + " (lasted " + lasted + ")"));
+            finding, new Event(nowMillis, "ended", finding.summary() + " (lasted " + duration + ")"));
       }
     });
     open = current;

@@ -32,7 +32,7 @@ final class Recorder {
   private static final long LOAD_TIMEOUT_SECONDS = 2;
   private static final String PREWRITE = "kv_prewrite";
 
-  private record Scheduling(RegionImage regions, List<Operator> running, List<Operator> ended) {}
+  private record SchedulingSnapshot(RegionImage regions, List<Operator> running, List<Operator> ended) {}
 
   private final LeaderSession session;
   private final MetaKv meta;
@@ -102,7 +102,7 @@ final class Recorder {
     }
     Map<Long, LoadTotals> totals = new HashMap<>();
     requests.forEach(
-        (id, request) -> MetaKv.await(request).ifPresent(answer -> totals.put(id, answer)));
+        (id, request) -> MetaKv.await(request).ifPresent(storeTotals -> totals.put(id, storeTotals)));
     return totals;
   }
 
@@ -115,14 +115,14 @@ final class Recorder {
   }
 
   private void recordScheduling(Cluster cluster) {
-    Scheduling now =
+    SchedulingSnapshot snapshot =
         cluster.schedule(coordinator ->
-            new Scheduling(
+            new SchedulingSnapshot(
                 cluster.image().regions(),
                 coordinator.operators().all(),
                 coordinator.operators().ended()));
     scheduling
-        .since(now.regions, now.running, now.ended, clock.wallMillis())
+        .collect(snapshot.regions, snapshot.running, snapshot.ended, clock.wallMillis())
         .forEach(timeline::add);
   }
 

@@ -54,12 +54,12 @@ final class RegionSurvey {
         .forEach(
             Bytes.EMPTY,
             region -> {
-              examine(region);
+              checkRegion(region);
               return true;
             });
   }
 
-  private void examine(RegionInfo region) {
+  private void checkRegion(RegionInfo region) {
     List<Peer> voters = region.voters();
     List<Long> failed = new ArrayList<>(0);
     for (Peer voter : voters) {
@@ -82,7 +82,7 @@ final class RegionSurvey {
     if (isLost(region.leaderHint())) {
       electing.add(region, List.of(region.leaderHint().getStoreId()));
     }
-    if (voters.size() - failed.size() < wantedVoters(region)) {
+    if (voters.size() - failed.size() < expectedVoters(region)) {
       underReplicated.add(region, failed);
     }
   }
@@ -97,10 +97,10 @@ final class RegionSurvey {
 
   /** During a joint membership change, both the old and the new voters need a majority. */
   private static boolean hasMajority(List<Peer> voters, Predicate<Peer> alive) {
-    for (PeerRole absent : List.of(PeerRole.IncomingVoter, PeerRole.DemotingVoter)) {
+    for (PeerRole excludedRole : List.of(PeerRole.IncomingVoter, PeerRole.DemotingVoter)) {
       int margin = 0;
       for (Peer voter : voters) {
-        if (voter.getRole() != absent) {
+        if (voter.getRole() != excludedRole) {
           margin += alive.test(voter) ? 1 : -1;
         }
       }
@@ -111,16 +111,16 @@ final class RegionSurvey {
     return true;
   }
 
-  private int wantedVoters(RegionInfo region) {
+  private int expectedVoters(RegionInfo region) {
     if (!image.config().replication().enablePlacementRules()) {
       return image.config().replication().maxReplicas();
     }
-    int wanted = 0;
+    int expected = 0;
     for (PlacementRule rule : rules.of(region)) {
-      wanted += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
+      expected += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
     }
     // No rule applies to a region that has yet to be split at a rule's boundary.
-    return wanted == 0 ? region.voters().size() : wanted;
+    return expected == 0 ? region.voters().size() : expected;
   }
 
   Outages outages() {
@@ -150,21 +150,21 @@ final class RegionSurvey {
   List<Finding> findings() {
     List<Finding> findings = new ArrayList<>();
     if (withoutMajority.count() > 0) {
-      findings.add(about(withoutMajority, lostMajority()));
+      findings.add(withRegions(withoutMajority, lostMajority()));
     }
     if (withoutLeader.count() > 0) {
-      findings.add(about(withoutLeader, noLeader()));
+      findings.add(withRegions(withoutLeader, noLeader()));
     }
     if (electing.count() > 0) {
-      findings.add(about(electing, election()));
+      findings.add(withRegions(electing, election()));
     }
     if (underReplicated.count() > 0) {
-      findings.add(about(underReplicated, tooFewReplicas()));
+      findings.add(withRegions(underReplicated, tooFewReplicas()));
     }
     return findings;
   }
 
-  private static Finding about(RegionTally tally, Finding finding) {
+  private static Finding withRegions(RegionTally tally, Finding finding) {
     return finding.withRegions(tally.count(), tally.ranges());
   }
 

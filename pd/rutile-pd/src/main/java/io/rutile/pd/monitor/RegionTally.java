@@ -13,8 +13,8 @@ import java.util.TreeSet;
  * order by a {@link RegionSurvey}, and not changed afterwards.
  */
 final class RegionTally {
-  private static final int RANGES_MAX = 5;
-  private static final int IDS_MAX = 200;
+  private static final int MAX_RANGES = 5;
+  private static final int MAX_IDS = 200;
 
   private record Run(byte[] start, byte[] end, int regions) {}
 
@@ -29,13 +29,13 @@ final class RegionTally {
   void add(RegionInfo region, List<Long> failedStores) {
     count++;
     stores.addAll(failedStores);
-    if (ids.size() < IDS_MAX) {
+    if (ids.size() < MAX_IDS) {
       ids.add(region.id());
     }
     if (!runs.isEmpty() && Arrays.equals(runs.getLast().end, region.startKey())) {
       Run run = runs.removeLast();
       runs.add(new Run(run.start, region.endKey(), run.regions + 1));
-    } else if (runs.size() < RANGES_MAX) {
+    } else if (runs.size() < MAX_RANGES) {
       runs.add(new Run(region.startKey(), region.endKey(), 1));
     }
   }

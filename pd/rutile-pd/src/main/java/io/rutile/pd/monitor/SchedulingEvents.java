@@ -26,7 +26,7 @@ final class SchedulingEvents {
    * @param running the operators in flight, as of {@code regions}
    * @param ended the finished operators that PD still keeps, as of {@code regions}
    */
-  List<Event> since(
+  List<Event> collect(
       RegionImage regions, List<Operator> running, List<Operator> ended, long nowMillis) {
     List<Operator> newlyEnded =
         ended.stream().filter(operator -> !reported.contains(operator)).toList();

@@ -22,23 +22,23 @@ final class SchedulingFindings {
   static List<Finding> of(List<Stall> stalls, Map<Long, Progress> progress) {
     List<Finding> findings = new ArrayList<>();
     stalls.forEach(stall -> findings.add(stalled(stall)));
-    progress.forEach((storeId, one) -> {
-      if (one.mibPerSecond() > 0
-          && one.action() != Action.BALANCING
+    progress.forEach((storeId, storeProgress) -> {
+      if (storeProgress.mibPerSecond() > 0
+          && storeProgress.action() != Action.BALANCING
           && stalls.stream().noneMatch(stall -> stall.storeId() == storeId)) {
-        findings.add(moving(storeId, one));
+        findings.add(moving(storeId, storeProgress));
       }
     });
     // A rebalance may involve every store, so only its slowest receiver is reported.
     progress.values().stream()
-        .filter(one -> one.action() == Action.BALANCING && one.mibPerSecond() > 0)
+        .filter(storeProgress -> storeProgress.action() == Action.BALANCING && storeProgress.mibPerSecond() > 0)
         .max(Comparator.comparingDouble(Progress::leftSeconds))
         .ifPresent(slowest -> findings.add(moving(0, slowest)));
     return findings;
   }
 
   private static Finding stalled(Stall stall) {
-    String work =
+    String description =
         switch (stall.work()) {
           case REMOVAL -> "Removing store ";
           case REPAIR -> "Replacing the replicas of store ";
@@ -49,13 +49,13 @@ final class SchedulingFindings {
             Kind.SCHEDULING_STALLED,
             Severity.WARNING,
             stall.storeId() + "/" + stall.work().name().toLowerCase(Locale.ROOT),
-            work + stall.storeId() + " is making no progress",
+            description + stall.storeId() + " is making no progress",
             "PD continues once the cause is resolved. Fix it, or add a store.")
-        .withDetails(List.of(stall.obstacle()));
+        .withDetails(List.of(stall.reason()));
   }
 
   private static Finding moving(long storeId, Progress progress) {
-    String work =
+    String description =
         switch (progress.action()) {
           case PREPARING -> "Store " + storeId + " is being filled";
           case REMOVING -> "Store " + storeId + " is being removed";
@@ -68,7 +68,7 @@ final class SchedulingFindings {
         progress.action() == Action.BALANCING ? "" : Long.toString(storeId),
         Texts.format(
             "%s: %d%% done, about %s left",
-            work,
+            description,
             (int) (progress.done() * 100),
             Words.duration((long) (progress.leftSeconds() * 1000))),
         "");

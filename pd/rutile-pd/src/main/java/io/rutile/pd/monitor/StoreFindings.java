@@ -18,7 +18,7 @@ final class StoreFindings {
    * The clock skew at which a store is reported. It exceeds any delay that retries add to a
    * heartbeat.
    */
-  private static final long SKEW_MILLIS = 60_000;
+  private static final long MAX_SKEW_MILLIS = 60_000;
 
   private final StoreWatch watch;
   private final StoreInfo store;
@@ -31,16 +31,16 @@ final class StoreFindings {
   }
 
   static List<Finding> of(StoreWatch watch, StoreCondition condition, ClusterImage image) {
-    StoreFindings of = new StoreFindings(watch, image);
+    StoreFindings builder = new StoreFindings(watch, image);
     return switch (condition) {
-      case DOWN -> List.of(of.down());
-      case STARTING -> Stream.concat(Stream.of(of.starting()), of.corruption().stream()).toList();
+      case DOWN -> List.of(builder.down());
+      case STARTING -> Stream.concat(Stream.of(builder.starting()), builder.corruption().stream()).toList();
       case UNKNOWN ->
-          List.of(of.finding(Kind.UNKNOWN, Severity.NOTICE, "has not reported yet", ""));
+          List.of(builder.finding(Kind.UNKNOWN, Severity.NOTICE, "has not reported yet", ""));
       case DISK_STALLED ->
-          Stream.concat(Stream.of(of.stalled()), of.corruption().stream()).toList();
-      case DISK_SLOW -> of.whileServing(List.of(of.slow()));
-      case UP -> of.whileServing(List.of());
+          Stream.concat(Stream.of(builder.stalled()), builder.corruption().stream()).toList();
+      case DISK_SLOW -> builder.withServingChecks(List.of(builder.slow()));
+      case UP -> builder.withServingChecks(List.of());
     };
   }
 
@@ -96,7 +96,7 @@ final class StoreFindings {
                     : "Raft log writes keep taking longer than `raftstore.inspect-interval`."));
   }
 
-  private List<Finding> whileServing(List<Finding> known) {
+  private List<Finding> withServingChecks(List<Finding> known) {
     List<Finding> findings = new ArrayList<>(known);
     corruption().ifPresent(findings::add);
     watch.vitals().map(Vitals::lateCommit).map(this::lateCommit).ifPresent(findings::add);
@@ -175,7 +175,7 @@ final class StoreFindings {
   private Optional<Finding> clockSkew() {
     long sentMillis = TimeUnit.SECONDS.toMillis(store.stats().getInterval().getEndTimestamp());
     long aheadMillis = sentMillis - TimeUnit.NANOSECONDS.toMillis(store.meta().getLastHeartbeat());
-    if (sentMillis == 0 || Math.abs(aheadMillis) < SKEW_MILLIS) {
+    if (sentMillis == 0 || Math.abs(aheadMillis) < MAX_SKEW_MILLIS) {
       return Optional.empty();
     }
     return Optional.of(
@@ -206,8 +206,8 @@ final class StoreFindings {
         "Free or add disk space, or add a store. PD places no more replicas on this one.");
   }
 
-  private Finding finding(Kind kind, Severity severity, String predicate, String advice) {
-    String summary = "Store " + store.id() + " (" + store.meta().getAddress() + ") " + predicate;
+  private Finding finding(Kind kind, Severity severity, String problem, String advice) {
+    String summary = "Store " + store.id() + " (" + store.meta().getAddress() + ") " + problem;
     return Finding.of(kind, severity, store.id(), summary, advice);
   }
 }

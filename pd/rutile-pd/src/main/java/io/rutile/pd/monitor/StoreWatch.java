@@ -38,7 +38,7 @@ final class StoreWatch {
   private long servingSinceTick;
   private boolean hasAnswered;
   private boolean isJoining;
-  private boolean probeIsBlind;
+  private boolean probeUnreliable;
 
   /**
    * @param statusUrl the URL of the store's status port, or empty if it has none
@@ -62,7 +62,7 @@ final class StoreWatch {
       probe.tick(this::receive);
     }
     if (hasAnswered ? heartbeat && isProbeSilent() : probe == null || store.hasReported()) {
-      probeIsBlind = true;
+      probeUnreliable = true;
     }
     if (isProbeSilent()) {
       vitals = null;
@@ -76,26 +76,26 @@ final class StoreWatch {
   }
 
   private boolean receive(Reply reply) {
-    Vitals read =
+    Vitals parsed =
         reply.status() == 200 ? DashboardJson.read(reply.body(), Vitals.class).orElse(null) : null;
-    if (read != null && read.storeId() != 0 && read.storeId() != store.id()) {
+    if (parsed != null && parsed.storeId() != 0 && parsed.storeId() != store.id()) {
       return false;
     }
     hasAnswered = true;
-    probeIsBlind = false;
-    vitals = read;
+    probeUnreliable = false;
+    vitals = parsed;
     isJoining &= isStarting();
     return true;
   }
 
   /**
-   * @param probesWork whether any store has answered a probe. If so, a store that has never
+   * @param anyProbeAnswered whether any store has answered a probe. If so, a store that has never
    *     answered is more likely to have failed together with the previous PD leader than to be
    *     behind a firewall.
    */
-  StoreCondition condition(boolean probesWork) {
-    long limit = probesWork && !probeIsBlind ? Probe.SILENT_TICKS : DISCONNECT_TICKS;
-    if (Math.min(probeSilence(), ticks - heartbeatTick) >= limit) {
+  StoreCondition condition(boolean anyProbeAnswered) {
+    long limit = anyProbeAnswered && !probeUnreliable ? Probe.SILENT_TICKS : DISCONNECT_TICKS;
+    if (Math.min(probeSilentTicks(), ticks - heartbeatTick) >= limit) {
       return StoreCondition.DOWN;
     }
     if (!hasAnswered && !store.hasReported()) {
@@ -118,12 +118,12 @@ final class StoreWatch {
     return vitals != null && vitals.storeId() == 0;
   }
 
-  private long probeSilence() {
+  private long probeSilentTicks() {
     return probe == null ? ticks : probe.silentTicks();
   }
 
   private boolean isProbeSilent() {
-    return probeSilence() >= Probe.SILENT_TICKS;
+    return probeSilentTicks() >= Probe.SILENT_TICKS;
   }
 
   StoreInfo store() {
@@ -144,7 +144,7 @@ final class StoreWatch {
 
   /** Whether the store sends heartbeats, but its status port has long been unreachable. */
   boolean isStatusPortBlocked() {
-    return probe != null && probeIsBlind && probeSilence() >= DISCONNECT_TICKS;
+    return probe != null && probeUnreliable && probeSilentTicks() >= DISCONNECT_TICKS;
   }
 
   /** Whether the store has long been answering probes without sending a heartbeat. */

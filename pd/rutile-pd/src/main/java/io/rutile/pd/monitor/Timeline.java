@@ -17,9 +17,9 @@ public final class Timeline {
   private static final StoredLog<Event> CLUSTER = new StoredLog<>("events", Event.class, 1_000);
   private static final StoredLog<Event> OPERATORS =
       new StoredLog<>("operators", Event.class, 1_000);
-  private static final int PENDING_MAX = 256;
+  private static final int MAX_PENDING = 256;
 
-  private final Queue<Event> pending = new ArrayBlockingQueue<>(PENDING_MAX);
+  private final Queue<Event> pending = new ArrayBlockingQueue<>(MAX_PENDING);
 
   Timeline() {}
 

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Formats counts, lists and durations for findings and events. */
 final class Words {
-  private static final int LISTED_MAX = 8;
+  private static final int MAX_LISTED = 8;
 
   private Words() {}
 
@@ -22,7 +22,7 @@ final class Words {
     if (names.size() == 1) {
       return "store " + names.getFirst();
     }
-    int listed = Math.min(names.size() - 1, LISTED_MAX);
+    int listed = Math.min(names.size() - 1, MAX_LISTED);
     String rest = listed == names.size() - 1 ? names.getLast() : (names.size() - listed) + " more";
     return "stores " + String.join(", ", names.subList(0, listed)) + " and " + rest;
   }

@@ -40,7 +40,7 @@ final class AffectedRegions {
   void add(Region region) {
     KeyRange encoded = KeyRanges.of(region);
     unrecorded = unrecorded == null ? encoded : unrecorded.span(encoded);
-    KeyRange keys = new KeyRange(plain(encoded.start()), plain(encoded.end()));
+    KeyRange keys = new KeyRange(decodeKey(encoded.start()), decodeKey(encoded.end()));
     if (keys.overlaps(META_KEYS)) {
       metaRegions.add(region.getId());
     }
@@ -64,7 +64,7 @@ final class AffectedRegions {
   }
 
   /** Decodes a region boundary. RawKV boundaries are not encoded, and are returned unchanged. */
-  private static byte[] plain(byte[] encoded) {
+  private static byte[] decodeKey(byte[] encoded) {
     try {
       return MemComparable.decode(encoded);
     } catch (CorruptionException e) {

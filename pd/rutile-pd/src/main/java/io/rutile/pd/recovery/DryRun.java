@@ -29,7 +29,7 @@ final class DryRun {
   boolean isSettling(RangeSurvey survey, long nowNanos) {
     recoverable.retainAll(survey.recoverable());
     KeyRanges earlier = new KeyRanges(gaps);
-    gaps = survey.gaps().stream().flatMap(gap -> earlier.take(gap).stream()).toList();
+    gaps = survey.gaps().stream().flatMap(gap -> earlier.subtract(gap).stream()).toList();
     return !recoverable.isEmpty() && nowNanos - firstNanos < RangeRecovery.GRACE_NANOS;
   }
 

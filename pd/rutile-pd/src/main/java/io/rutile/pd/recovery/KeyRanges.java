@@ -39,10 +39,10 @@ final class KeyRanges {
   List<KeyRange> overlapping(KeyRange range) {
     List<KeyRange> found = new ArrayList<>();
     byte[] floor = byStart.floorKey(range.start());
-    for (KeyRange held : byStart.tailMap(floor == null ? range.start() : floor).values()) {
-      if (held.overlaps(range)) {
-        found.add(held);
-      } else if (Bytes.compare(held.start(), range.start()) > 0) {
+    for (KeyRange existing : byStart.tailMap(floor == null ? range.start() : floor).values()) {
+      if (existing.overlaps(range)) {
+        found.add(existing);
+      } else if (Bytes.compare(existing.start(), range.start()) > 0) {
         break;
       }
     }
@@ -55,18 +55,18 @@ final class KeyRanges {
   }
 
   /** Subtracts {@code range}, and returns the ranges that were removed. */
-  List<KeyRange> take(KeyRange range) {
-    List<KeyRange> taken = new ArrayList<>();
-    for (KeyRange held : overlapping(range)) {
-      byStart.remove(held.start());
-      if (Bytes.compare(held.start(), range.start()) < 0) {
-        put(new KeyRange(held.start(), range.start()));
+  List<KeyRange> subtract(KeyRange range) {
+    List<KeyRange> removed = new ArrayList<>();
+    for (KeyRange existing : overlapping(range)) {
+      byStart.remove(existing.start());
+      if (Bytes.compare(existing.start(), range.start()) < 0) {
+        put(new KeyRange(existing.start(), range.start()));
       }
-      if (range.end().length > 0 && Bytes.inRange(range.end(), held.start(), held.end())) {
-        put(new KeyRange(range.end(), held.end()));
+      if (range.end().length > 0 && Bytes.inRange(range.end(), existing.start(), existing.end())) {
+        put(new KeyRange(range.end(), existing.end()));
       }
-      taken.add(held.intersection(range));
+      removed.add(existing.intersection(range));
     }
-    return taken;
+    return removed;
   }
 }

@@ -16,16 +16,16 @@ final class LostStores {
   /**
    * Returns the failed stores.
    *
-   * @param leadingNanos how long this member has been the leader
+   * @param leaderNanos how long this member has been the leader
    * @throws RecoveryException if the request is unsafe
    */
-  static Set<Long> of(ClusterImage image, Set<Long> named, boolean detect, long leadingNanos) {
+  static Set<Long> of(ClusterImage image, Set<Long> requested, boolean autoDetect, long leaderNanos) {
     checkNoneRebuilding(image);
-    if (detect) {
-      return downStores(image, leadingNanos);
+    if (autoDetect) {
+      return downStores(image, leaderNanos);
     }
-    checkLost(named, image);
-    return Set.copyOf(named);
+    checkLost(requested, image);
+    return Set.copyOf(requested);
   }
 
   /**
@@ -52,7 +52,7 @@ final class LostStores {
    * since a store's last heartbeat includes PD's own downtime, so a new leader trusts it only if
    * that heartbeat arrived during its own term, or once stores have had time to reconnect.
    */
-  private static Set<Long> downStores(ClusterImage image, long leadingNanos) {
+  private static Set<Long> downStores(ClusterImage image, long leaderNanos) {
     long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
     Set<Long> down = new TreeSet<>();
     for (StoreInfo store : image.liveStores()) {
@@ -67,8 +67,8 @@ final class LostStores {
                 store.id()));
       }
       boolean reportedInTerm =
-          store.hasReported() && store.silentNanos(image.nowNanos()) <= leadingNanos;
-      if (leadingNanos < RECONNECT_NANOS && !reportedInTerm) {
+          store.hasReported() && store.silentNanos(image.nowNanos()) <= leaderNanos;
+      if (leaderNanos < RECONNECT_NANOS && !reportedInTerm) {
         throw RecoveryException.invalid(
             Texts.format(
                 "store %d may still be reconnecting to PD's new leader; try again in a minute",

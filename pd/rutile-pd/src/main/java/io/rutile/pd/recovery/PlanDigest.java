@@ -22,21 +22,21 @@ final class PlanDigest {
   static Map<String, List<String>> of(Map<Long, RecoveryPlan> plans) {
     Map<String, List<String>> digest = new TreeMap<>();
     plans.forEach((store, plan) -> {
-      List<String> sentences = sentences(plan);
-      if (!sentences.isEmpty()) {
-        digest.put("store " + store, sentences);
+      List<String> actions = actions(plan);
+      if (!actions.isEmpty()) {
+        digest.put("store " + store, actions);
       }
     });
     return digest;
   }
 
   /** Previews a recovery that uses force leaders. */
-  static List<String> ofMixed(RecoverySurvey survey, Map<Long, StoreReport> reports) {
+  static List<String> previewForceLeader(RecoverySurvey survey, Map<Long, StoreReport> reports) {
     List<String> lines = new ArrayList<>();
     KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));
     for (ReportedPeer peer : survey.newest()) {
       KeyRange range = KeyRanges.of(peer.region());
-      holes.take(range);
+      holes.subtract(range);
       if (!survey.canElect(peer.region())) {
         ReportedPeer best = survey.bestPeer(peer.region());
         RangeSource.Copy copy = new RangeSource.Copy(best.storeId(), best.asRemnant());
@@ -58,29 +58,29 @@ final class PlanDigest {
     return lines;
   }
 
-  private static List<String> sentences(RecoveryPlan plan) {
-    List<String> sentences = new ArrayList<>();
+  private static List<String> actions(RecoveryPlan plan) {
+    List<String> actions = new ArrayList<>();
     if (plan.getForceLeader().getEnterForceLeadersCount() > 0) {
-      sentences.add(
+      actions.add(
           "force leader on regions: "
               + plan.getForceLeader().getEnterForceLeadersList().stream()
                   .map(String::valueOf)
                   .collect(Collectors.joining(", ")));
     }
     for (DemoteFailedVoters demote : plan.getDemotesList()) {
-      sentences.add(
+      actions.add(
           Texts.format(
               "region %d demotes peers %s",
               demote.getRegionId(), peers(demote.getFailedVotersList())));
     }
     if (plan.getChecksCount() > 0) {
-      sentences.add("ranges to read: " + plan.getChecksCount());
+      actions.add("ranges to read: " + plan.getChecksCount());
     }
     for (long region : plan.getTombstonesList()) {
-      sentences.add("tombstone the peer of region " + region);
+      actions.add("tombstone the peer of region " + region);
     }
     for (Region region : plan.getCreatesList()) {
-      sentences.add(
+      actions.add(
           Texts.format(
               "create region %d: [%s, %s) with %s",
               region.getId(),
@@ -88,7 +88,7 @@ final class PlanDigest {
               Bytes.hex(region.getEndKey().toByteArray()),
               peers(region.getPeersList())));
     }
-    return sentences;
+    return actions;
   }
 
   private static String peers(List<Peer> peers) {

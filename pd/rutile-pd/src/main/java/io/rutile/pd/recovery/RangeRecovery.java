@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
  * its log and keeps its data as a remnant. Once a range has no peers left, each of its keys gets a
- * new region on the store with the {@linkplain CopyChoice best} remnant. No step deletes data, and
+ * new region on the store with the {@linkplain CopySelector best} remnant. No step deletes data, and
  * each step depends only on the latest reports, so an interrupted recovery can simply be run again.
  *
  * <p>A region that has a quorum gets time to elect a leader, finish a merge or bring a lagging
@@ -37,7 +37,7 @@ final class RangeRecovery {
   static final long GRACE_NANOS = 30_000_000_000L;
 
   /** Bounds a heartbeat response, and the work that one step gives a store. */
-  private static final int ACTIONS_PER_STORE = 8192;
+  private static final int MAX_ACTIONS_PER_STORE = 8192;
 
   /**
    * Added to the highest known epoch version, because clients may have cached versions that only
@@ -53,10 +53,10 @@ final class RangeRecovery {
   private final RecoveryCluster cluster;
   private final AffectedRegions affected;
   private final Map<Long, Long> recoverableSinceNanos = new HashMap<>();
-  private final CopyChoice choice = new CopyChoice();
-  private Set<Long> awaited = Set.of();
+  private final CopySelector selector = new CopySelector();
+  private Set<Long> blockingRegions = Set.of();
   private boolean justStopped;
-  private Set<Long> worked = Set.of();
+  private Set<Long> previouslyWorking = Set.of();
 
   RangeRecovery(RecoveryCluster cluster, AffectedRegions affected) {
     this.cluster = cluster;
@@ -72,7 +72,7 @@ final class RangeRecovery {
   }
 
   /** Returns why no plan can be made from these reports, or null if one can. */
-  static @Nullable String obstacle(Map<Long, StoreReport> reports) {
+  static @Nullable String blockingError(Map<Long, StoreReport> reports) {
     for (var report : reports.entrySet()) {
       if (report.getValue().getRanges().getRecordsCorrupt()) {
         return "the metadata of store "
@@ -85,21 +85,21 @@ final class RangeRecovery {
   }
 
   /** The regions that blocked the last step. */
-  Set<Long> awaited() {
-    return awaited;
+  Set<Long> blockingRegions() {
+    return blockingRegions;
   }
 
   /**
    * Whether any region is still within its grace period to recover on its own. Call once per step.
    */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
-    awaited = survey.occupants();
+    blockingRegions = survey.occupants();
     // Restart the grace period of a region that has just stopped working, so that time spent
     // waiting for a lagging member does not count against its election.
-    worked.stream()
+    previouslyWorking.stream()
         .filter(region -> !survey.working().contains(region))
         .forEach(recoverableSinceNanos::remove);
-    worked =
+    previouslyWorking =
         survey.recoverable().stream()
             .filter(survey.working()::contains)
             .collect(Collectors.toSet());
@@ -110,18 +110,18 @@ final class RangeRecovery {
   }
 
   RangeSurvey survey(Map<Long, StoreReport> reports) {
-    choice.learn(reports, cluster.image());
+    selector.onReports(reports, cluster.image());
     return new RangeSurvey(reports);
   }
 
   /** Plans the reads that stores must do before copies can be chosen; empty if there are none. */
   Map<Long, RecoveryPlan> checks(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
-    choice
+    selector
         .checks(gaps, copies(reports))
         .forEach((store, ranges) -> {
-          for (KeyRange range : ranges.stream().limit(ACTIONS_PER_STORE).toList()) {
-            of(plans, store)
+          for (KeyRange range : ranges.stream().limit(MAX_ACTIONS_PER_STORE).toList()) {
+            planFor(plans, store)
                 .addChecksBuilder()
                 .setStartKey(ByteString.copyFrom(range.start()))
                 .setEndKey(ByteString.copyFrom(range.end()));
@@ -132,11 +132,11 @@ final class RangeRecovery {
 
   /** Describes the source of each lost range, if all its peers stopped now. */
   List<String> preview(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
-    return choice.choose(gaps, copies(reports)).stream().map(choice::describe).toList();
+    return selector.choose(gaps, copies(reports)).stream().map(selector::describe).toList();
   }
 
-  List<String> sacrifices(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
-    return choice.sacrifices(gaps, copies(reports));
+  List<String> skippedCorruptCopies(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
+    return selector.skippedCorruptCopies(gaps, copies(reports));
   }
 
   private static List<RangeSource.Copy> copies(Map<Long, StoreReport> reports) {
@@ -151,38 +151,38 @@ final class RangeRecovery {
 
   Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {
     boolean stopped = justStopped;
-    justStopped = !survey.stranded().isEmpty();
+    justStopped = !survey.peersToStop().isEmpty();
     if (justStopped) {
-      return new Step(RecoveryStage.STOP_PEERS, stops(survey));
+      return new Step(RecoveryStage.STOP_PEERS, stopPlans(survey));
     }
     // Wait one more round after stopping peers. One store's report may predate another store's
     // stop, and so miss a merge that completed before that stop.
-    Map<Long, RecoveryPlan> creates = stopped ? Map.of() : creates(survey, reports);
-    return creates.isEmpty() ? WAIT : new Step(RecoveryStage.CREATE_REGION, creates);
+    Map<Long, RecoveryPlan> createPlans = stopped ? Map.of() : createPlans(survey, reports);
+    return createPlans.isEmpty() ? WAIT : new Step(RecoveryStage.CREATE_REGION, createPlans);
   }
 
-  private static Map<Long, RecoveryPlan> stops(RangeSurvey survey) {
+  private static Map<Long, RecoveryPlan> stopPlans(RangeSurvey survey) {
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
     survey
-        .stranded()
+        .peersToStop()
         .forEach((region, stores) -> {
           if (stores.stream()
-              .allMatch(store -> of(plans, store).getTombstonesCount() < ACTIONS_PER_STORE)) {
-            stores.forEach(store -> of(plans, store).addTombstones(region));
+              .allMatch(store -> planFor(plans, store).getTombstonesCount() < MAX_ACTIONS_PER_STORE)) {
+            stores.forEach(store -> planFor(plans, store).addTombstones(region));
           }
         });
     return build(plans);
   }
 
-  private Map<Long, RecoveryPlan> creates(RangeSurvey survey, Map<Long, StoreReport> reports) {
+  private Map<Long, RecoveryPlan> createPlans(RangeSurvey survey, Map<Long, StoreReport> reports) {
     long version = newVersion(cluster, reports);
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
-    for (RangeSource source : choice.choose(survey.vacantGaps(), RangeSource.remnants(reports))) {
+    for (RangeSource source : selector.choose(survey.vacantGaps(), RangeSource.remnants(reports))) {
       RangeSource.Copy copy = source.copy();
       long store = copy == null ? storeForEmpty(source.range(), reports.keySet()) : copy.storeId();
-      if (of(plans, store).getCreatesCount() < ACTIONS_PER_STORE) {
+      if (planFor(plans, store).getCreatesCount() < MAX_ACTIONS_PER_STORE) {
         Region region = source.region(store, version, cluster::newId);
-        of(plans, store).addCreates(region);
+        planFor(plans, store).addCreates(region);
         if (copy == null) {
           affected.addCreated(region);
         } else {
@@ -194,7 +194,7 @@ final class RangeRecovery {
   }
 
   private long storeForEmpty(KeyRange range, Set<Long> stores) {
-    return Collections.min(stores, Comparator.comparing(store -> choice.unfitness(store, range)));
+    return Collections.min(stores, Comparator.comparing(store -> selector.penalty(store, range)));
   }
 
   /** A version that displaces every older region in PD's map, on the stores and in clients. */
@@ -209,7 +209,7 @@ final class RangeRecovery {
         + known.stream().mapToLong(region -> region.getRegionEpoch().getVersion()).max().orElse(0);
   }
 
-  private static RecoveryPlan.Builder of(Map<Long, RecoveryPlan.Builder> plans, long store) {
+  private static RecoveryPlan.Builder planFor(Map<Long, RecoveryPlan.Builder> plans, long store) {
     return plans.computeIfAbsent(store, _ -> RecoveryPlan.newBuilder());
   }
 

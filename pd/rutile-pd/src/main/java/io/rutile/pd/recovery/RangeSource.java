@@ -23,46 +23,46 @@ import org.jspecify.annotations.Nullable;
  */
 record RangeSource(KeyRange range, @Nullable Copy copy) {
   /** A copy of a region's data on one store. */
-  record Copy(long storeId, Remnant rows) {
+  record Copy(long storeId, Remnant remnant) {
     /**
      * Orders copies from oldest to newest. Every split or merge raises the epoch version, and
      * copies of a key with the same version share one Raft log.
      */
-    static final Comparator<Copy> AGE =
-        Comparator.<Copy>comparingLong(copy -> copy.rows.getRegion().getRegionEpoch().getVersion())
-            .thenComparingLong(copy -> copy.rows.getTerm())
-            .thenComparingLong(copy -> copy.rows.getIndex())
-            .thenComparingLong(copy -> copy.rows.getPartialIndex());
+    static final Comparator<Copy> OLDEST_FIRST =
+        Comparator.<Copy>comparingLong(copy -> copy.remnant.getRegion().getRegionEpoch().getVersion())
+            .thenComparingLong(copy -> copy.remnant.getTerm())
+            .thenComparingLong(copy -> copy.remnant.getIndex())
+            .thenComparingLong(copy -> copy.remnant.getPartialIndex());
 
     KeyRange range() {
-      return KeyRanges.of(rows.getRegion());
+      return KeyRanges.of(remnant.getRegion());
     }
   }
 
   static List<Copy> remnants(Map<Long, StoreReport> reports) {
     List<Copy> copies = new ArrayList<>();
     reports.forEach((store, report) ->
-        report.getRanges().getRemnantsList().forEach(rows -> copies.add(new Copy(store, rows))));
+        report.getRanges().getRemnantsList().forEach(remnant -> copies.add(new Copy(store, remnant))));
     return copies;
   }
 
   /** Assigns each key in the gaps to its newest copy. The result is in key order. */
   static List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
-    KeyRanges left = new KeyRanges(gaps);
+    KeyRanges remaining = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();
-    for (Copy copy : copies.stream().sorted(Copy.AGE.reversed()).toList()) {
-      for (KeyRange range : left.take(copy.range())) {
+    for (Copy copy : copies.stream().sorted(Copy.OLDEST_FIRST.reversed()).toList()) {
+      for (KeyRange range : remaining.subtract(copy.range())) {
         sources.add(new RangeSource(range, copy));
       }
     }
-    left.all().forEach(range -> sources.add(new RangeSource(range, null)));
+    remaining.all().forEach(range -> sources.add(new RangeSource(range, null)));
     sources.sort(Comparator.comparing(source -> source.range().start(), Bytes.ORDER));
     return sources;
   }
 
   /** Builds the new region, with one voter. A range in the flashback state stays in that state. */
   Region region(long storeId, long version, LongSupplier ids) {
-    return (copy == null ? Region.newBuilder() : copy.rows().getRegion().toBuilder())
+    return (copy == null ? Region.newBuilder() : copy.remnant().getRegion().toBuilder())
         .setId(ids.getAsLong())
         .setStartKey(ByteString.copyFrom(range.start()))
         .setEndKey(ByteString.copyFrom(range.end()))
@@ -77,13 +77,13 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
     if (copy == null) {
       return keys + " has no copy and is recreated empty";
     }
-    Region from = copy.rows().getRegion();
+    Region source = copy.remnant().getRegion();
     return Texts.format(
         "%s comes from region %d on store %d (version %d, log index %d)",
         keys,
-        from.getId(),
+        source.getId(),
         copy.storeId(),
-        from.getRegionEpoch().getVersion(),
-        copy.rows().getIndex());
+        source.getRegionEpoch().getVersion(),
+        copy.remnant().getIndex());
   }
 }

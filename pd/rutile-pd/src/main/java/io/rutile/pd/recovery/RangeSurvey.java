@@ -26,7 +26,7 @@ final class RangeSurvey {
   private KeyRanges gaps;
   private final Map<Long, ReportedPeer> working = new TreeMap<>();
   private final Set<Long> stoppedPeers = new HashSet<>();
-  private final Map<Long, List<Long>> stranded = new TreeMap<>();
+  private final Map<Long, List<Long>> peersToStop = new TreeMap<>();
   private final Set<Long> recoverable = new TreeSet<>();
 
   /** The regions of peers in the gaps whose data has not become a remnant yet. */
@@ -35,13 +35,13 @@ final class RangeSurvey {
   RangeSurvey(Map<Long, StoreReport> reports) {
     reports.forEach((store, report) -> {
       stoppedPeers.addAll(report.getRanges().getStoppedPeersList());
-      for (var each : report.getPeerReportsList()) {
-        ReportedPeer peer = new ReportedPeer(store, each);
+      for (var peerReport : report.getPeerReportsList()) {
+        ReportedPeer peer = new ReportedPeer(store, peerReport);
         peers.computeIfAbsent(peer.regionId(), _ -> new ArrayList<>()).add(peer);
       }
     });
-    for (List<ReportedPeer> ofRegion : peers.values()) {
-      for (ReportedPeer peer : ofRegion) {
+    for (List<ReportedPeer> regionPeers : peers.values()) {
+      for (ReportedPeer peer : regionPeers) {
         if (peer.report().getIsServing()) {
           working.put(peer.regionId(), peer);
         }
@@ -50,11 +50,11 @@ final class RangeSurvey {
     do {
       gaps = new KeyRanges(List.of(KeyRange.ALL));
       for (ReportedPeer leader : working.values()) {
-        gaps.take(KeyRanges.of(leader.region()));
+        gaps.subtract(KeyRanges.of(leader.region()));
       }
-    } while (working.values().removeIf(leader -> !hasQuorum(leader.region(), behind(leader))));
-    for (List<ReportedPeer> ofRegion : peers.values()) {
-      for (ReportedPeer peer : ofRegion) {
+    } while (working.values().removeIf(leader -> !hasQuorum(leader.region(), laggingPeers(leader))));
+    for (List<ReportedPeer> regionPeers : peers.values()) {
+      for (ReportedPeer peer : regionPeers) {
         if (isInGap(peer.region())) {
           classify(peer);
         }
@@ -66,7 +66,7 @@ final class RangeSurvey {
       // late snapshot could revive a replaced region.
       report.getRanges().getUninitializedList().stream()
           .filter(region -> !working.containsKey(region))
-          .forEach(region -> strand(region, store));
+          .forEach(region -> markToStop(region, store));
     });
   }
 
@@ -74,7 +74,7 @@ final class RangeSurvey {
    * The members that need a snapshot, or that have missed a split and so hold data in an unserved
    * range.
    */
-  private List<Long> behind(ReportedPeer leader) {
+  private List<Long> laggingPeers(ReportedPeer leader) {
     List<Long> ids = new ArrayList<>(leader.report().getPendingPeersList());
     for (Peer member : leader.region().getPeersList()) {
       if (reportOf(leader, member).filter(peer -> isInGap(peer.region())).isPresent()) {
@@ -86,7 +86,7 @@ final class RangeSurvey {
 
   private Optional<ReportedPeer> reportOf(ReportedPeer leader, Peer member) {
     return peers.getOrDefault(leader.regionId(), List.of()).stream()
-        .filter(peer -> peer.is(member))
+        .filter(peer -> peer.isMember(member))
         .findAny();
   }
 
@@ -103,8 +103,8 @@ final class RangeSurvey {
     return stopped;
   }
 
-  private void strand(long regionId, long storeId) {
-    stranded.computeIfAbsent(regionId, _ -> new ArrayList<>()).add(storeId);
+  private void markToStop(long regionId, long storeId) {
+    peersToStop.computeIfAbsent(regionId, _ -> new ArrayList<>()).add(storeId);
   }
 
   private boolean isInGap(Region region) {
@@ -113,30 +113,30 @@ final class RangeSurvey {
 
   private void classify(ReportedPeer peer) {
     occupants.add(peer.region());
-    strand(peer.regionId(), peer.storeId());
+    markToStop(peer.regionId(), peer.storeId());
     ReportedPeer leader = working.get(peer.regionId());
     if (leader == null
         ? hasQuorum(peer.region(), List.of()) || peer.isApplying()
-        : leader.region().getPeersList().stream().anyMatch(peer::is)) {
+        : leader.region().getPeersList().stream().anyMatch(peer::isMember)) {
       recoverable.add(peer.regionId());
     }
   }
 
-  private boolean hasQuorum(Region region, List<Long> without) {
-    return hasQuorum(region, without, PeerRole.IncomingVoter)
-        && hasQuorum(region, without, PeerRole.DemotingVoter);
+  private boolean hasQuorum(Region region, List<Long> excluded) {
+    return hasQuorum(region, excluded, PeerRole.IncomingVoter)
+        && hasQuorum(region, excluded, PeerRole.DemotingVoter);
   }
 
-  private boolean hasQuorum(Region region, List<Long> without, PeerRole joint) {
+  private boolean hasQuorum(Region region, List<Long> excluded, PeerRole joint) {
     List<ReportedPeer> reported = peers.getOrDefault(region.getId(), List.of());
-    int balance = 0;
+    int margin = 0;
     for (Peer voter : region.getPeersList()) {
       if (voter.getRole() == PeerRole.Voter || voter.getRole() == joint) {
-        boolean there = reported.stream().anyMatch(peer -> peer.is(voter));
-        balance += there && !without.contains(voter.getId()) ? 1 : -1;
+        boolean hasReported = reported.stream().anyMatch(peer -> peer.isMember(voter));
+        margin += hasReported && !excluded.contains(voter.getId()) ? 1 : -1;
       }
     }
-    return balance > 0;
+    return margin > 0;
   }
 
   Set<Long> working() {
@@ -151,14 +151,14 @@ final class RangeSurvey {
   List<KeyRange> vacantGaps() {
     KeyRanges vacant = new KeyRanges(gaps.all());
     for (Region occupant : occupants) {
-      vacant.overlapping(KeyRanges.of(occupant)).forEach(vacant::take);
+      vacant.overlapping(KeyRanges.of(occupant)).forEach(vacant::subtract);
     }
     return vacant.all();
   }
 
   /** The stores whose peers must be stopped, keyed by region ID. */
-  Map<Long, List<Long>> stranded() {
-    return stranded;
+  Map<Long, List<Long>> peersToStop() {
+    return peersToStop;
   }
 
   /** The regions with peers in the gaps that may yet elect a leader or catch up. */

@@ -21,7 +21,7 @@ public interface RecoveryCluster {
   void haltScheduling(boolean halted);
 
   /** Drops the region map, because recovered regions may report epochs that look stale. */
-  void forgetRegions();
+  void dropRegions();
 
   /** Records that a range may have lost committed writes; see {@link RecoveryGaps}. */
   void recordGap(KeyRange range);

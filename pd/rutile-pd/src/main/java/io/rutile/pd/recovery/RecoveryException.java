@@ -16,12 +16,12 @@ public final class RecoveryException extends RutileException {
     return new RecoveryException("ErrUnsafeRecoveryIsRunning", "unsafe recovery is running");
   }
 
-  static RecoveryException invalid(String why) {
-    return new RecoveryException("ErrUnsafeRecoveryInvalidInput", "invalid input " + why);
+  static RecoveryException invalid(String reason) {
+    return new RecoveryException("ErrUnsafeRecoveryInvalidInput", "invalid input " + reason);
   }
 
   /** The reports are inconsistent, or allow no safe plan. */
-  static RecoveryException stuck(String why) {
-    return new RecoveryException("ErrUnsafeRecoveryStuck", why);
+  static RecoveryException stuck(String reason) {
+    return new RecoveryException("ErrUnsafeRecoveryStuck", reason);
   }
 }

@@ -26,7 +26,7 @@ final class RecoveryPlans {
     this.survey = survey;
   }
 
-  private RecoveryPlan.Builder of(long storeId) {
+  private RecoveryPlan.Builder planFor(long storeId) {
     return plans.computeIfAbsent(storeId, id -> RecoveryPlan.newBuilder());
   }
 
@@ -46,8 +46,8 @@ final class RecoveryPlans {
     for (ReportedPeer peer : survey.newest()) {
       if (!survey.canElect(peer.region())) {
         ReportedPeer best = survey.bestPeer(peer.region());
-        if (survey.isColumnar(best.storeId())) {
-          builder.of(best.storeId()).addTombstones(peer.regionId());
+        if (survey.isTiFlash(best.storeId())) {
+          builder.planFor(best.storeId()).addTombstones(peer.regionId());
           affected.add(peer.region());
         }
       }
@@ -70,7 +70,7 @@ final class RecoveryPlans {
     Map<Long, Set<Long>> failedByStore = new TreeMap<>();
     Map<Long, Set<Long>> vacatedByStore = new TreeMap<>();
     for (ReportedPeer peer : survey.newest()) {
-      boolean done = survey.canElect(peer.region()) || survey.forcedLeader(peer.regionId()) != null;
+      boolean done = survey.canElect(peer.region()) || survey.forceLeader(peer.regionId()) != null;
       if (done || (afterMerge && !peer.report().getHasCommitMerge())) {
         continue;
       }
@@ -88,13 +88,13 @@ final class RecoveryPlans {
           failedByStore.computeIfAbsent(best.storeId(), id -> new TreeSet<>(failedStores));
       failed.addAll(survey.lostStores(best.region()));
       failed.addAll(vacated);
-      builder.of(best.storeId()).getForceLeaderBuilder().addEnterForceLeaders(peer.regionId());
+      builder.planFor(best.storeId()).getForceLeaderBuilder().addEnterForceLeaders(peer.regionId());
       affected.add(best.region());
     }
     failedByStore.forEach(
-        (store, failed) -> builder.of(store).getForceLeaderBuilder().addAllFailedStores(failed));
+        (store, failed) -> builder.planFor(store).getForceLeaderBuilder().addAllFailedStores(failed));
     if (!builder.plans.isEmpty()) {
-      builder.keepForcedLeaders();
+      builder.keepForceLeaders();
     }
     return builder.build();
   }
@@ -103,10 +103,10 @@ final class RecoveryPlans {
    * Gives every store a force-leader section, because a store exits force leader if its plan has
    * none.
    */
-  private void keepForcedLeaders() {
+  private void keepForceLeaders() {
     for (long store : survey.stores()) {
-      if (!of(store).hasForceLeader()) {
-        of(store).setForceLeader(ForceLeader.getDefaultInstance());
+      if (!planFor(store).hasForceLeader()) {
+        planFor(store).setForceLeader(ForceLeader.getDefaultInstance());
       }
     }
   }
@@ -118,10 +118,10 @@ final class RecoveryPlans {
   static Map<Long, RecoveryPlan> demotions(RecoverySurvey survey, AffectedRegions affected) {
     RecoveryPlans builder = new RecoveryPlans(survey);
     for (ReportedPeer peer : survey.newest()) {
-      ReportedPeer leader = survey.forcedLeader(peer.regionId());
+      ReportedPeer leader = survey.forceLeader(peer.regionId());
       if (leader != null && !survey.canElect(peer.region())) {
         builder
-            .of(leader.storeId())
+            .planFor(leader.storeId())
             .addDemotes(
                 DemoteFailedVoters.newBuilder()
                     .setRegionId(peer.regionId())
@@ -134,7 +134,7 @@ final class RecoveryPlans {
         if (!survey.isValid(peer.regionId())
             && !survey.canElect(peer.region())
             && !survey.holdsUncoveredKeys(peer)) {
-          builder.of(peer.storeId()).addTombstones(peer.regionId());
+          builder.planFor(peer.storeId()).addTombstones(peer.regionId());
           affected.add(peer.region());
         }
       }
@@ -157,7 +157,7 @@ final class RecoveryPlans {
     KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));
     TreeMap<byte[], Long> storeByStart = new TreeMap<>(Bytes.ORDER);
     for (ReportedPeer peer : survey.newest()) {
-      holes.take(KeyRanges.of(peer.region()));
+      holes.subtract(KeyRanges.of(peer.region()));
       storeByStart.put(peer.region().getStartKey().toByteArray(), peer.storeId());
     }
     long lastStore = storeByStart.isEmpty() ? 0 : storeByStart.lastEntry().getValue();
@@ -167,23 +167,23 @@ final class RecoveryPlans {
       if (copy == null) {
         Map.Entry<byte[], Long> next = storeByStart.higherEntry(source.range().start());
         region =
-            source.region(rowStore(survey, next == null ? lastStore : next.getValue()), 1, ids);
+            source.region(pickTikvStore(survey, next == null ? lastStore : next.getValue()), 1, ids);
         affected.addCreated(region);
       } else {
         region = source.region(copy.storeId(), version, ids);
         affected.add(region);
       }
-      builder.of(region.getPeers(0).getStoreId()).addCreates(region);
+      builder.planFor(region.getPeers(0).getStoreId()).addCreates(region);
     }
     return builder.build();
   }
 
-  private static long rowStore(RecoverySurvey survey, long preferred) {
-    if (preferred != 0 && !survey.isColumnar(preferred)) {
+  private static long pickTikvStore(RecoverySurvey survey, long preferred) {
+    if (preferred != 0 && !survey.isTiFlash(preferred)) {
       return preferred;
     }
     return survey.stores().stream()
-        .filter(id -> !survey.isColumnar(id))
+        .filter(id -> !survey.isTiFlash(id))
         .findFirst()
         .orElseThrow(
             () -> RecoveryException.stuck("no store is available to create an empty region on"));
@@ -211,7 +211,7 @@ final class RecoveryPlans {
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
         if (peer.report().getIsForceLeader()) {
-          builder.of(peer.storeId());
+          builder.planFor(peer.storeId());
         }
       }
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class RecoverySurvey {
   private final Map<Long, StoreReport> reports;
   private final LongPredicate failedStore;
-  private final LongPredicate columnarStore;
+  private final LongPredicate tiflashStore;
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
   private final TreeMap<byte[], ReportedPeer> newest = new TreeMap<>(Bytes.ORDER);
   private final Set<Long> valid = new HashSet<>();
@@ -35,13 +35,13 @@ final class RecoverySurvey {
   /**
    * @param reports the report of every live store
    * @param failedStore whether a store is lost
-   * @param columnarStore whether a store runs TiFlash, whose peers cannot lead
+   * @param tiflashStore whether a store runs TiFlash, whose peers cannot lead
    */
   RecoverySurvey(
-      Map<Long, StoreReport> reports, LongPredicate failedStore, LongPredicate columnarStore) {
+      Map<Long, StoreReport> reports, LongPredicate failedStore, LongPredicate tiflashStore) {
     this.reports = new TreeMap<>(reports);
     this.failedStore = failedStore;
-    this.columnarStore = columnarStore;
+    this.tiflashStore = tiflashStore;
     this.reports.forEach((storeId, report) -> {
       for (PeerReport peer : report.getPeerReportsList()) {
         ReportedPeer reported = new ReportedPeer(storeId, peer);
@@ -49,8 +49,8 @@ final class RecoverySurvey {
       }
     });
     List<ReportedPeer> candidates = new ArrayList<>();
-    for (List<ReportedPeer> ofRegion : peers.values()) {
-      ReportedPeer latest = latest(ofRegion);
+    for (List<ReportedPeer> regionPeers : peers.values()) {
+      ReportedPeer latest = latest(regionPeers);
       if (latest.isInitialized()) {
         candidates.add(latest);
       }
@@ -67,9 +67,9 @@ final class RecoverySurvey {
                 < latest(peersOf(peer.regionId())).region().getRegionEpoch().getVersion());
   }
 
-  private static ReportedPeer latest(List<ReportedPeer> ofRegion) {
-    ReportedPeer latest = ofRegion.getFirst();
-    for (ReportedPeer peer : ofRegion) {
+  private static ReportedPeer latest(List<ReportedPeer> regionPeers) {
+    ReportedPeer latest = regionPeers.getFirst();
+    for (ReportedPeer peer : regionPeers) {
       if (latest.compareEpoch(peer) < 0) {
         latest = peer;
       }
@@ -116,15 +116,15 @@ final class RecoverySurvey {
   }
 
   private boolean covers(Region region) {
-    byte[] at = region.getStartKey().toByteArray();
+    byte[] key = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();
     do {
-      Map.Entry<byte[], ReportedPeer> holder = newest.floorEntry(at);
-      if (holder == null || !overlaps(holder.getValue().region(), at, end)) {
+      Map.Entry<byte[], ReportedPeer> holder = newest.floorEntry(key);
+      if (holder == null || !overlaps(holder.getValue().region(), key, end)) {
         return false;
       }
-      at = holder.getValue().region().getEndKey().toByteArray();
-    } while (at.length > 0 && (end.length == 0 || Bytes.compare(at, end) < 0));
+      key = holder.getValue().region().getEndKey().toByteArray();
+    } while (key.length > 0 && (end.length == 0 || Bytes.compare(key, end) < 0));
     return true;
   }
 
@@ -151,8 +151,8 @@ final class RecoverySurvey {
     return reports.keySet();
   }
 
-  boolean isColumnar(long storeId) {
-    return columnarStore.test(storeId);
+  boolean isTiFlash(long storeId) {
+    return tiflashStore.test(storeId);
   }
 
   /** Whether the surviving voters form a quorum; in a joint state, of both configurations. */
@@ -237,7 +237,7 @@ final class RecoverySurvey {
   }
 
   /** The region's force leader, or null. */
-  @Nullable ReportedPeer forcedLeader(long regionId) {
+  @Nullable ReportedPeer forceLeader(long regionId) {
     for (ReportedPeer peer : peersOf(regionId)) {
       if (peer.report().getIsForceLeader()) {
         return peer;
@@ -274,6 +274,6 @@ final class RecoverySurvey {
   }
 
   private int rank(ReportedPeer peer) {
-    return isColumnar(peer.storeId()) ? 0 : peer.votes() ? 2 : 1;
+    return isTiFlash(peer.storeId()) ? 0 : peer.isVoter() ? 2 : 1;
   }
 }

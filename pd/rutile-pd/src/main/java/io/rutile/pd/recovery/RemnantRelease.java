@@ -42,14 +42,14 @@ final class RemnantRelease {
     ReleasedRemnants.Builder released = ReleasedRemnants.newBuilder();
     Set<Integer> quarantined = Set.copyOf(request.getQuarantinedRemnantsList());
     for (int i = 0; i < request.getRemnantsCount(); i++) {
-      if (release.livesElsewhere(request.getRemnants(i).getRegion(), quarantined.contains(i))) {
+      if (release.isReplicatedElsewhere(request.getRemnants(i).getRegion(), quarantined.contains(i))) {
         released.addIndexes(i);
       }
     }
     return released.build();
   }
 
-  private boolean livesElsewhere(Region remnant, boolean quarantined) {
+  private boolean isReplicatedElsewhere(Region remnant, boolean quarantined) {
     KeyRange range = KeyRanges.of(remnant);
     RegionTree tree = image.regions().tree();
     return tree.firstHole(range.start(), range.end()) == null
@@ -57,7 +57,7 @@ final class RemnantRelease {
             .allMatch(region ->
                 region.isReported()
                     && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
-                    && !countsOnThisStore(region)
+                    && !hasCaughtUpVoterHere(region)
                     && (quarantined || !awaitsSecondReplica(region, remnant))
                     && hasLiveMajority(region));
   }
@@ -65,7 +65,7 @@ final class RemnantRelease {
   /**
    * Whether a recovered region still has only one voter. Only its first snapshot proves that all
    * its data can be read, so the remnant is kept until then. A quarantined remnant is exempt,
-   * because it may be blocking that snapshot; in that case {@link CopyChoice} has verified the data
+   * because it may be blocking that snapshot; in that case {@link CopySelector} has verified the data
    * instead.
    */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
@@ -75,7 +75,7 @@ final class RemnantRelease {
         && image.config().replication().maxReplicas() > 1;
   }
 
-  private boolean countsOnThisStore(RegionInfo region) {
+  private boolean hasCaughtUpVoterHere(RegionInfo region) {
     return region.voters().stream()
         .anyMatch(voter -> voter.getStoreId() == storeId && !region.isPending(voter.getId()));
   }
@@ -84,12 +84,12 @@ final class RemnantRelease {
     List<Peer> voters = region.voters();
     List<Peer> live = voters.stream().filter(voter -> isLive(region, voter)).toList();
     return 2 * live.size() > voters.size()
-        && live.stream().anyMatch(voter -> isSound(region, voter));
+        && live.stream().anyMatch(voter -> isIntact(region, voter));
   }
 
-  private boolean isSound(RegionInfo region, Peer voter) {
+  private boolean isIntact(RegionInfo region, Peer voter) {
     StoreInfo store = image.store(voter.getStoreId());
-    return store != null && !store.damagedRegions().contains(region.id());
+    return store != null && !store.corruptRegions().contains(region.id());
   }
 
   private boolean isLive(RegionInfo region, Peer voter) {

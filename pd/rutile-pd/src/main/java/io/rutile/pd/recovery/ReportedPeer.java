@@ -29,9 +29,9 @@ record ReportedPeer(long storeId, PeerReport report) {
   /**
    * Whether this peer is {@code member}, and not an earlier peer of the region on the same store.
    */
-  boolean is(Peer member) {
+  boolean isMember(Peer member) {
     return member.getStoreId() == storeId
-        && region().getPeersList().stream().anyMatch(own -> own.getId() == member.getId());
+        && region().getPeersList().stream().anyMatch(peer -> peer.getId() == member.getId());
   }
 
   boolean isApplying() {
@@ -40,7 +40,7 @@ record ReportedPeer(long storeId, PeerReport report) {
 
   /** The remnant that the peer would leave if it stopped now. */
   Remnant asRemnant() {
-    return Remnant.newBuilder().setRegion(region()).setTerm(term()).setIndex(reach()).build();
+    return Remnant.newBuilder().setRegion(region()).setTerm(term()).setIndex(highestIndex()).build();
   }
 
   /** Compares epochs by version, then by conf_ver. Negative if this peer's is older. */
@@ -62,9 +62,9 @@ record ReportedPeer(long storeId, PeerReport report) {
     if (byTerm != 0) {
       return byTerm;
     }
-    int byReach = Long.compareUnsigned(reach(), other.reach());
-    if (byReach != 0) {
-      return byReach;
+    int byHighestIndex = Long.compareUnsigned(highestIndex(), other.highestIndex());
+    if (byHighestIndex != 0) {
+      return byHighestIndex;
     }
     int byLast = Long.compareUnsigned(lastIndex(), other.lastIndex());
     return byLast != 0 ? byLast : Long.compareUnsigned(commit(), other.commit());
@@ -86,14 +86,14 @@ record ReportedPeer(long storeId, PeerReport report) {
    * The higher of the last log index and the applied index. A peer that applied a snapshot may have
    * applied more than its log holds.
    */
-  private long reach() {
+  private long highestIndex() {
     return Long.compareUnsigned(lastIndex(), report.getAppliedIndex()) >= 0
         ? lastIndex()
         : report.getAppliedIndex();
   }
 
   /** Whether this peer, by its own metadata, is a voter and not being demoted. */
-  boolean votes() {
+  boolean isVoter() {
     for (Peer peer : region().getPeersList()) {
       if (peer.getStoreId() == storeId) {
         return peer.getRole() == PeerRole.Voter || peer.getRole() == PeerRole.IncomingVoter;

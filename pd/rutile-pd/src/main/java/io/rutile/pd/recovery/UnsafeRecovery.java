@@ -56,9 +56,9 @@ public final class UnsafeRecovery {
   private static final String TIMEOUT = "Exceeds timeout";
 
   /** How long a store has to execute a plan before it is resent. */
-  private static final long PLAN_NANOS = 60_000_000_000L;
+  private static final long PLAN_TIMEOUT_NANOS = 60_000_000_000L;
 
-  private static final List<RecoveryStage> PLANNED =
+  private static final List<RecoveryStage> FORCE_LEADER_STAGES =
       List.of(
           RecoveryStage.TOMBSTONE_TIFLASH_LEARNER,
           RecoveryStage.FORCE_LEADER_FOR_COMMIT_MERGE,
@@ -69,7 +69,7 @@ public final class UnsafeRecovery {
 
   private final Clock clock;
   private final RecoveryCluster cluster;
-  private final long leadingSinceNanos;
+  private final long leaderSinceNanos;
   private final StoppedMembers stopped;
   private final ReentrantLock lock = new ReentrantLock();
   private RecoveryStage stage = RecoveryStage.IDLE;
@@ -83,12 +83,12 @@ public final class UnsafeRecovery {
    * Whether a recovery was aborted to protect the last copy of some keys. Scheduling then stays
    * halted, because a new peer on that store would destroy the copy.
    */
-  private boolean guardsLastCopy;
+  private boolean haltedForLastCopy;
 
-  /** The reports received in this step. {@link #silent} has the live stores yet to report. */
+  /** The reports received in this step. {@link #pendingStores} has the live stores yet to report. */
   private final Map<Long, StoreReport> reports = new TreeMap<>();
 
-  private final Set<Long> silent = new TreeSet<>();
+  private final Set<Long> pendingStores = new TreeSet<>();
   private final Interner<RegionLocalState> regionStates = Interners.newWeakInterner();
   private Map<Long, RecoveryPlan> plans = Map.of();
   private final Map<Long, Long> planExpiryNanos = new HashMap<>();
@@ -96,30 +96,30 @@ public final class UnsafeRecovery {
   private AffectedRegions affected = new AffectedRegions();
 
   /** Null before the first reports, and in a mixed cluster. */
-  private @Nullable RangeRecovery ranges;
+  private @Nullable RangeRecovery rangeRecovery;
 
   /**
    * The corrupt copies that the operator was warned about by the last dry run, or by a failed run
    * since.
    */
-  private final Set<String> warned = new HashSet<>();
+  private final Set<String> warnedCopies = new HashSet<>();
 
   private boolean dryRun;
-  private @Nullable DryRun rounds;
+  private @Nullable DryRun dryRunRounds;
   private boolean planShown;
 
   public UnsafeRecovery(Clock clock, RecoveryCluster cluster) {
     this.clock = clock;
     this.cluster = cluster;
     this.stopped = new StoppedMembers(cluster);
-    this.leadingSinceNanos = clock.monotonicNanos();
+    this.leaderSinceNanos = clock.monotonicNanos();
   }
 
   /**
    * Whether splits are rejected. They are during a recovery, but not during a dry run, which may
    * wait a long time for an unresponsive store.
    */
-  public boolean refusesSplits() {
+  public boolean rejectsSplits() {
     lock.lock();
     try {
       return stage.isRunning() && !dryRun;
@@ -150,22 +150,22 @@ public final class UnsafeRecovery {
   /**
    * Starts a recovery. The named stores become tombstones immediately, and must never return.
    *
-   * @param stores the failed stores; ignored with {@code detect}
+   * @param stores the failed stores; ignored with {@code useAutoDetect}
    * @param timeoutSeconds the limit for the whole recovery
-   * @param detect whether to treat stores that are down or unknown to PD as failed
+   * @param useAutoDetect whether to treat stores that are down or unknown to PD as failed
    * @throws RecoveryException if a recovery is running, a named store is unknown or alive, or a
    *     store is rebuilding
    */
-  public void begin(Set<Long> stores, long timeoutSeconds, boolean detect) {
-    begin(stores, timeoutSeconds, detect, false);
+  public void begin(Set<Long> stores, long timeoutSeconds, boolean useAutoDetect) {
+    begin(stores, timeoutSeconds, useAutoDetect, false);
   }
 
   /** Like {@link #begin}, but ends after showing the plan, and changes nothing. */
-  public void preview(Set<Long> stores, long timeoutSeconds, boolean detect) {
-    begin(stores, timeoutSeconds, detect, true);
+  public void preview(Set<Long> stores, long timeoutSeconds, boolean useAutoDetect) {
+    begin(stores, timeoutSeconds, useAutoDetect, true);
   }
 
-  private void begin(Set<Long> stores, long timeoutSeconds, boolean detect, boolean onlyPlan) {
+  private void begin(Set<Long> stores, long timeoutSeconds, boolean useAutoDetect, boolean isDryRun) {
     lock.lock();
     try {
       if (stage.isRunning() && !dryRun) {
@@ -173,20 +173,20 @@ public final class UnsafeRecovery {
       }
       ClusterImage image = cluster.image();
       Set<Long> lost =
-          LostStores.of(image, stores, detect, clock.monotonicNanos() - leadingSinceNanos);
-      if (!onlyPlan) {
+          LostStores.of(image, stores, useAutoDetect, clock.monotonicNanos() - leaderSinceNanos);
+      if (!isDryRun) {
         lost.forEach(cluster::bury);
         cluster.haltScheduling(true);
       }
       reset();
-      dryRun = onlyPlan;
+      dryRun = isDryRun;
       for (StoreInfo store : image.liveStores()) {
         if (!lost.contains(store.id()) && !store.meta().getPhysicallyDestroyed()) {
-          silent.add(store.id());
+          pendingStores.add(store.id());
         }
       }
       failedStores = lost;
-      autoDetect = detect;
+      autoDetect = useAutoDetect;
       deadlineNanos = clock.monotonicNanos() + timeoutSeconds * 1_000_000_000L;
       enter(RecoveryStage.COLLECT_REPORT, Map.of());
     } finally {
@@ -198,13 +198,13 @@ public final class UnsafeRecovery {
     step = 0;
     failure = null;
     reports.clear();
-    silent.clear();
+    pendingStores.clear();
     plans = Map.of();
     planExpiryNanos.clear();
     outputs.clear();
     affected = new AffectedRegions();
-    ranges = null;
-    rounds = null;
+    rangeRecovery = null;
+    dryRunRounds = null;
     planShown = false;
   }
 
@@ -220,12 +220,12 @@ public final class UnsafeRecovery {
       if (!stage.isRunning()) {
         return null;
       }
-      checkTime();
+      checkTimeout();
       if (failedStores.contains(storeId)) {
         fail("Receive heartbeat from failed store " + storeId);
       } else if (heartbeat.hasStoreReport()
           && collect(storeId, heartbeat.getStoreReport())
-          && silent.isEmpty()) {
+          && pendingStores.isEmpty()) {
         advance();
       }
       if (!stage.isRunning()) {
@@ -255,7 +255,7 @@ public final class UnsafeRecovery {
    * this step.
    */
   private boolean collect(long storeId, StoreReport report) {
-    boolean awaited = silent.contains(storeId) || reports.containsKey(storeId);
+    boolean awaited = pendingStores.contains(storeId) || reports.containsKey(storeId);
     if (!awaited || report.getStep() != step) {
       LOG.atInfo()
           .addKeyValue("store_id", storeId)
@@ -264,7 +264,7 @@ public final class UnsafeRecovery {
       return false;
     }
     reports.put(storeId, withSharedRegions(report));
-    return silent.remove(storeId);
+    return pendingStores.remove(storeId);
   }
 
   /**
@@ -288,33 +288,33 @@ public final class UnsafeRecovery {
   /** Enters the next stage that has work, once all stores have reported. */
   private void advance() {
     if (stage == RecoveryStage.COLLECT_REPORT && RangeRecovery.isSupported(reports)) {
-      ranges = new RangeRecovery(cluster, affected);
+      rangeRecovery = new RangeRecovery(cluster, affected);
     }
-    String obstacle = failure == null ? RangeRecovery.obstacle(reports) : null;
-    if (obstacle != null) {
-      fail(obstacle);
-    } else if (ranges == null) {
-      advanceMixed();
+    String error = failure == null ? RangeRecovery.blockingError(reports) : null;
+    if (error != null) {
+      fail(error);
+    } else if (rangeRecovery == null) {
+      advanceForceLeader();
     } else if (!RangeRecovery.isSupported(reports)) {
       fail("a store was downgraded");
     } else if (dryRun) {
-      advanceDryRun(ranges);
+      advanceDryRun(rangeRecovery);
     } else {
-      advance(ranges);
+      advance(rangeRecovery);
     }
   }
 
   private void advanceDryRun(RangeRecovery recovery) {
     RangeSurvey survey = recovery.survey(reports);
-    if (rounds == null) {
-      rounds = new DryRun(survey, clock.monotonicNanos());
+    if (dryRunRounds == null) {
+      dryRunRounds = new DryRun(survey, clock.monotonicNanos());
     }
-    if (rounds.isSettling(survey, clock.monotonicNanos())) {
+    if (dryRunRounds.isSettling(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
-    } else if (!enterChecks(recovery, rounds.gaps())) {
-      warned.clear();
-      warned.addAll(recovery.sacrifices(rounds.gaps(), reports));
-      showPlan(recovery.preview(rounds.gaps(), reports));
+    } else if (!enterChecks(recovery, dryRunRounds.gaps())) {
+      warnedCopies.clear();
+      warnedCopies.addAll(recovery.skippedCorruptCopies(dryRunRounds.gaps(), reports));
+      showPlan(recovery.preview(dryRunRounds.gaps(), reports));
       finish();
     }
   }
@@ -332,11 +332,11 @@ public final class UnsafeRecovery {
     if (!planShown) {
       showPlan(recovery.preview(survey.gaps(), reports));
     }
-    List<String> sacrifices = recovery.sacrifices(survey.gaps(), reports);
-    if (warned.addAll(sacrifices)) {
+    List<String> skippedCopies = recovery.skippedCorruptCopies(survey.gaps(), reports);
+    if (warnedCopies.addAll(skippedCopies)) {
       fail(
           "older copies would replace the corrupt ones of "
-              + sacrifices
+              + skippedCopies
               + ". Copy those stores' data directories, then run it again");
     } else if (survey.gaps().isEmpty()) {
       finish();
@@ -366,7 +366,7 @@ public final class UnsafeRecovery {
     addOutput(new RecoveryOutput("Unsafe recovery plan", now(), Map.of(), details));
   }
 
-  private void advanceMixed() {
+  private void advanceForceLeader() {
     Set<Long> live = reports.keySet();
     ClusterImage image = cluster.image();
     RecoverySurvey survey =
@@ -378,10 +378,10 @@ public final class UnsafeRecovery {
               return store != null && store.isTiFlash();
             });
     if (!planShown && failure == null) {
-      showPlan(PlanDigest.ofMixed(survey, reports));
+      showPlan(PlanDigest.previewForceLeader(survey, reports));
     }
     try {
-      int from = Math.max(0, PLANNED.indexOf(stage));
+      int from = Math.max(0, FORCE_LEADER_STAGES.indexOf(stage));
       if (dryRun || !enterNext(survey, from)) {
         finish();
       }
@@ -396,8 +396,8 @@ public final class UnsafeRecovery {
    */
   private boolean enterNext(RecoverySurvey survey, int from) {
     boolean checkedAgain = from == 0;
-    for (int i = from; i < PLANNED.size(); i++) {
-      RecoveryStage next = PLANNED.get(i);
+    for (int i = from; i < FORCE_LEADER_STAGES.size(); i++) {
+      RecoveryStage next = FORCE_LEADER_STAGES.get(i);
       Map<Long, RecoveryPlan> nextPlans = plan(next, survey);
       if (!nextPlans.isEmpty()) {
         enter(next, nextPlans);
@@ -441,14 +441,14 @@ public final class UnsafeRecovery {
           survey, affected, RangeRecovery.newVersion(cluster, reports), cluster::newId);
     } catch (RecoveryException e) {
       // All other regions are recovered by now, and the map would reject their older epochs.
-      cluster.forgetRegions();
-      guardsLastCopy = survey.hasUncoveredCopy();
+      cluster.dropRegions();
+      haltedForLastCopy = survey.hasUncoveredCopy();
       throw e;
     }
   }
 
   private @Nullable RecoveryPlan planFor(long storeId) {
-    if (!silent.contains(storeId)) {
+    if (!pendingStores.contains(storeId)) {
       return null;
     }
     long now = clock.monotonicNanos();
@@ -456,7 +456,7 @@ public final class UnsafeRecovery {
     if (expiry != null && now - expiry < 0) {
       return null;
     }
-    planExpiryNanos.put(storeId, now + PLAN_NANOS);
+    planExpiryNanos.put(storeId, now + PLAN_TIMEOUT_NANOS);
     return plans.getOrDefault(storeId, RecoveryPlan.getDefaultInstance()).toBuilder()
         .setStep(step)
         .build();
@@ -466,7 +466,7 @@ public final class UnsafeRecovery {
   public void tick() {
     lock.lock();
     try {
-      checkTime();
+      checkTimeout();
       if (!stage.isRunning()) {
         stopped.remove();
       }
@@ -475,21 +475,21 @@ public final class UnsafeRecovery {
     }
   }
 
-  private void checkTime() {
+  private void checkTimeout() {
     if (stage.isRunning() && clock.monotonicNanos() - deadlineNanos > 0) {
       fail(TIMEOUT);
     }
   }
 
-  private void fail(String why) {
+  private void fail(String reason) {
     if (failure == null) {
-      failure = why;
+      failure = reason;
     }
-    if (stage == RecoveryStage.EXIT_FORCE_LEADER || ranges != null || dryRun) {
+    if (stage == RecoveryStage.EXIT_FORCE_LEADER || rangeRecovery != null || dryRun) {
       end(RecoveryStage.FAILED, "Unsafe recovery failed: " + failure);
       return;
     }
-    deadlineNanos = clock.monotonicNanos() + 2 * PLAN_NANOS;
+    deadlineNanos = clock.monotonicNanos() + 2 * PLAN_TIMEOUT_NANOS;
     enter(RecoveryStage.EXIT_FORCE_LEADER, Map.of());
   }
 
@@ -502,31 +502,31 @@ public final class UnsafeRecovery {
       end(RecoveryStage.FINISHED, "Dry run finished, nothing was changed");
       return;
     }
-    if (step > 1 && ranges == null) {
-      cluster.forgetRegions();
+    if (step > 1 && rangeRecovery == null) {
+      cluster.dropRegions();
     }
-    warned.clear();
+    warnedCopies.clear();
     end(RecoveryStage.FINISHED, "Unsafe recovery finished");
   }
 
-  private void end(RecoveryStage how, String info) {
+  private void end(RecoveryStage finalStage, String info) {
     List<String> details = new ArrayList<>(dryRun ? List.of() : affected.describe());
-    if (TIMEOUT.equals(failure) && ranges != null && !ranges.awaited().isEmpty()) {
-      details.add("regions that did not stop or catch up: " + join(ranges.awaited()));
+    if (TIMEOUT.equals(failure) && rangeRecovery != null && !rangeRecovery.blockingRegions().isEmpty()) {
+      details.add("regions that did not stop or catch up: " + join(rangeRecovery.blockingRegions()));
     }
-    if (how == RecoveryStage.FAILED && !silent.isEmpty()) {
+    if (finalStage == RecoveryStage.FAILED && !pendingStores.isEmpty()) {
       details.addAll(progress().details());
     }
-    guardsLastCopy &= how == RecoveryStage.FAILED || dryRun;
-    if (guardsLastCopy) {
+    haltedForLastCopy &= finalStage == RecoveryStage.FAILED || dryRun;
+    if (haltedForLastCopy) {
       details.add("scheduling stays halted until a recovery finishes or PD's leader changes");
     }
-    stage = how;
+    stage = finalStage;
     reports.clear();
     plans = Map.of();
     planExpiryNanos.clear();
     addOutput(new RecoveryOutput(info, now(), Map.of(), details));
-    cluster.haltScheduling(guardsLastCopy);
+    cluster.haltScheduling(haltedForLastCopy);
   }
 
   private void enter(RecoveryStage next, Map<Long, RecoveryPlan> nextPlans) {
@@ -534,7 +534,7 @@ public final class UnsafeRecovery {
     stage = next;
     plans = nextPlans;
     planExpiryNanos.clear();
-    silent.addAll(reports.keySet());
+    pendingStores.addAll(reports.keySet());
     reports.clear();
     step++;
     if (stillWaiting) {
@@ -581,7 +581,7 @@ public final class UnsafeRecovery {
       if (stage == RecoveryStage.IDLE) {
         return List.of(new RecoveryOutput("No on-going recovery.", "", Map.of(), List.of()));
       }
-      checkTime();
+      checkTimeout();
       List<RecoveryOutput> shown = new ArrayList<>(outputs);
       if (stage.isRunning()) {
         shown.add(progress());
@@ -593,25 +593,25 @@ public final class UnsafeRecovery {
   }
 
   private RecoveryOutput progress() {
-    int all = reports.size() + silent.size();
-    if (silent.isEmpty()) {
+    int all = reports.size() + pendingStores.size();
+    if (pendingStores.isEmpty()) {
       return new RecoveryOutput(
           Texts.format("Collected reports from all %d alive stores", all),
           now(),
           Map.of(),
           List.of());
     }
-    Set<Long> asked = new HashSet<>(silent);
-    asked.retainAll(planExpiryNanos.keySet());
-    Set<Long> unasked = new HashSet<>(silent);
-    unasked.removeAll(asked);
+    Set<Long> dispatched = new HashSet<>(pendingStores);
+    dispatched.retainAll(planExpiryNanos.keySet());
+    Set<Long> undispatched = new HashSet<>(pendingStores);
+    undispatched.removeAll(dispatched);
     return new RecoveryOutput(
         Texts.format("Collecting reports from alive stores(%d/%d)", reports.size(), all),
         now(),
         Map.of(),
         List.of(
-            "Stores that have not dispatched plan: " + join(unasked),
+            "Stores that have not dispatched plan: " + join(undispatched),
             "Stores that have reported to PD: " + join(reports.keySet()),
-            "Stores that have not reported to PD: " + join(asked)));
+            "Stores that have not reported to PD: " + join(dispatched)));
   }
 }

@@ -38,18 +38,18 @@ final class DrAutoSync {
    * @param reported the state that each store last reported
    * @param allRecovered whether every region has caught up under the current state ID
    */
-  record Facts(
+  record Inputs(
       SiteView sites,
       Map<Long, StoreDRAutoSyncStatus> reported,
       boolean allRecovered,
       long wallMillis) {}
 
   /** Returns the next transition, or null for none. */
-  static @Nullable Change next(DrState now, DrAutoSyncConfig config, Facts facts) {
-    SiteView sites = facts.sites();
+  static @Nullable Change next(DrState current, DrAutoSyncConfig config, Inputs inputs) {
+    SiteView sites = inputs.sites();
     boolean canSync = sites.canSync(config);
     List<Long> survivors = sites.survivors();
-    return switch (now.state()) {
+    return switch (current.state()) {
       case SYNC -> {
         if (canSync) {
           yield sites.corruptCopy() ? new Change(DRAutoSyncState.SYNC_RECOVER, List.of()) : null;
@@ -61,22 +61,22 @@ final class DrAutoSync {
           yield new Change(
               sites.corruptCopy() ? DRAutoSyncState.SYNC_RECOVER : DRAutoSyncState.SYNC, List.of());
         }
-        if (!survivors.equals(now.availableStores())) {
+        if (!survivors.equals(current.availableStores())) {
           yield new Change(DRAutoSyncState.ASYNC_WAIT, survivors);
         }
-        yield allAcknowledged(survivors, now, facts.reported())
+        yield allAcknowledged(survivors, current, inputs.reported())
             ? new Change(DRAutoSyncState.ASYNC, survivors)
             : null;
       }
       case ASYNC -> {
         if (canSync) {
-          long asyncMillis = facts.wallMillis() - now.sinceMillis();
+          long asyncMillis = inputs.wallMillis() - current.sinceMillis();
           yield asyncMillis >= config.waitRecoverTimeout().toMillis()
               ? new Change(DRAutoSyncState.SYNC_RECOVER, List.of())
               : null;
         }
-        yield !survivors.equals(now.availableStores())
-                && allAcknowledged(survivors, now, facts.reported())
+        yield !survivors.equals(current.availableStores())
+                && allAcknowledged(survivors, current, inputs.reported())
             ? new Change(DRAutoSyncState.ASYNC, survivors)
             : null;
       }
@@ -84,20 +84,20 @@ final class DrAutoSync {
         if (!canSync) {
           yield sites.hasMajority(config) ? new Change(DRAutoSyncState.ASYNC, survivors) : null;
         }
-        yield facts.allRecovered() ? new Change(DRAutoSyncState.SYNC, List.of()) : null;
+        yield inputs.allRecovered() ? new Change(DRAutoSyncState.SYNC, List.of()) : null;
       }
-      case UNRECOGNIZED -> throw new IllegalArgumentException("state " + now.state());
+      case UNRECOGNIZED -> throw new IllegalArgumentException("state " + current.state());
     };
   }
 
   /** Whether all these stores have acknowledged the state. */
   static boolean allAcknowledged(
-      List<Long> stores, DrState now, Map<Long, StoreDRAutoSyncStatus> reported) {
+      List<Long> stores, DrState current, Map<Long, StoreDRAutoSyncStatus> reported) {
     for (long store : stores) {
       StoreDRAutoSyncStatus status = reported.get(store);
       if (status == null
-          || status.getState() != now.state()
-          || status.getStateId() != now.stateId()) {
+          || status.getState() != current.state()
+          || status.getStateId() != current.stateId()) {
         return false;
       }
     }

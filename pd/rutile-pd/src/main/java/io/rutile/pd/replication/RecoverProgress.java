@@ -18,7 +18,7 @@ import java.util.List;
  * <p>Guarded by its owner.
  */
 final class RecoverProgress {
-  private static final int BATCH = 1024;
+  private static final int BATCH_SIZE = 1024;
 
   private final long stateId;
   private byte[] cursor = Bytes.EMPTY;
@@ -35,7 +35,7 @@ final class RecoverProgress {
     RegionImage regions = image.regions();
     total = regions.size();
     while (!complete) {
-      List<RegionInfo> batch = regions.tree().scan(cursor, Bytes.EMPTY, BATCH);
+      List<RegionInfo> batch = regions.tree().scan(cursor, Bytes.EMPTY, BATCH_SIZE);
       if (batch.isEmpty()) {
         return;
       }

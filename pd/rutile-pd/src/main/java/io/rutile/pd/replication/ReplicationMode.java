@@ -37,7 +37,7 @@ public final class ReplicationMode {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicationMode.class);
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final TypeReference<Map<String, Object>> OBJECT = new TypeReference<>() {};
-  private static final long SETTLE_NANOS = 60_000_000_000L;
+  private static final long STARTUP_GRACE_NANOS = 60_000_000_000L;
 
   /** A hint of how long stores should wait for synchronous replication. */
   private static final int SYNC_TIMEOUT_HINT_SECONDS = 60;
@@ -117,7 +117,7 @@ public final class ReplicationMode {
   }
 
   /** Applies a configuration change. */
-  public void follow(ReplicationModeConfig changed) {
+  public void onConfigChange(ReplicationModeConfig changed) {
     lock.lock();
     try {
       boolean turnedOn = changed.isDrAutoSync() && !config.isDrAutoSync();
@@ -139,7 +139,7 @@ public final class ReplicationMode {
         return;
       }
       SiteView sites = SiteView.of(image, config.drAutoSync());
-      if (clock.monotonicNanos() - startNanos < SETTLE_NANOS && !mustLeaveSync(sites)) {
+      if (clock.monotonicNanos() - startNanos < STARTUP_GRACE_NANOS && !mustLeaveSync(sites)) {
         return;
       }
       if (sites.corruptCopy()) {
@@ -152,7 +152,7 @@ public final class ReplicationMode {
           DrAutoSync.next(
               state,
               config.drAutoSync(),
-              new DrAutoSync.Facts(sites, reported, progress.isComplete(), clock.wallMillis()));
+              new DrAutoSync.Inputs(sites, reported, progress.isComplete(), clock.wallMillis()));
       if (next != null) {
         change(next);
         status = describe();
@@ -181,12 +181,12 @@ public final class ReplicationMode {
   }
 
   private ReplicationStatus describe() {
-    ReplicationStatus.Builder described = ReplicationStatus.newBuilder();
+    ReplicationStatus.Builder builder = ReplicationStatus.newBuilder();
     if (!config.isDrAutoSync()) {
-      return described.setMode(io.rutile.proto.replicationmodepb.ReplicationMode.MAJORITY).build();
+      return builder.setMode(io.rutile.proto.replicationmodepb.ReplicationMode.MAJORITY).build();
     }
     DrAutoSyncConfig dr = config.drAutoSync();
-    return described
+    return builder
         .setMode(io.rutile.proto.replicationmodepb.ReplicationMode.DR_AUTO_SYNC)
         .setDrAutoSync(
             DRAutoSync.newBuilder()

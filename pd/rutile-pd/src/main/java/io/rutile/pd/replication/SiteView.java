@@ -60,7 +60,7 @@ record SiteView(
   private static boolean holdsCorruptCopy(
       ClusterImage image, StoreInfo store, DrAutoSyncConfig config) {
     String labelKey = config.labelKey();
-    for (long regionId : store.damagedRegions()) {
+    for (long regionId : store.corruptRegions()) {
       RegionInfo region = image.regions().region(regionId);
       if (region != null
           && region.peerOnStore(store.id()) != null

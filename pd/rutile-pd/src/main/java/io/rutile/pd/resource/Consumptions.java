@@ -7,14 +7,14 @@ import io.rutile.proto.resourcemanager.Consumption;
 final class Consumptions {
   private Consumptions() {}
 
-  static Consumption sum(Consumption one, Consumption other) {
-    Consumption.Builder sum = one.toBuilder();
+  static Consumption sum(Consumption a, Consumption b) {
+    Consumption.Builder sum = a.toBuilder();
     for (FieldDescriptor field : Consumption.getDescriptor().getFields()) {
-      Object added = other.getField(field);
+      Object added = b.getField(field);
       Object total =
           added instanceof Double value
-              ? (Object) ((Double) one.getField(field) + value)
-              : (Object) ((Long) one.getField(field) + (Long) added);
+              ? (Object) ((Double) a.getField(field) + value)
+              : (Object) ((Long) a.getField(field) + (Long) added);
       sum.setField(field, total);
     }
     return sum.build();

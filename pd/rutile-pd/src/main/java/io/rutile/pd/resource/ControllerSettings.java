@@ -16,13 +16,13 @@ import tools.jackson.databind.json.JsonMapper;
 public final class ControllerSettings {
   public static final String KEY = "resource_group/controller";
 
-  private static final String PRICES = "request-unit";
+  private static final String COSTS_KEY = "request-unit";
   private static final String ADDRESS = "push-metrics-address";
 
   private ControllerSettings() {}
 
   /** Writes the defaults, unless the key exists. */
-  public static void establish(MetaKv meta) {
+  public static void initialize(MetaKv meta) {
     if (meta.get(KEY) == null) {
       meta.exempt().putIfAbsent(KEY, JsonMapper.shared().writeValueAsBytes(defaults()));
     }
@@ -33,8 +33,8 @@ public final class ControllerSettings {
     Map<String, Object> settings = defaults();
     byte[] stored = meta.get(KEY);
     if (stored != null) {
-      Map<?, ?> given = JsonMapper.shared().readValue(stored, Map.class);
-      given.forEach((key, value) -> settings.put(String.valueOf(key), value));
+      Map<?, ?> storedSettings = JsonMapper.shared().readValue(stored, Map.class);
+      storedSettings.forEach((key, value) -> settings.put(String.valueOf(key), value));
     }
     return settings;
   }
@@ -46,26 +46,26 @@ public final class ControllerSettings {
    */
   public static void change(MetaKv meta, Map<String, Object> changes) {
     Map<String, Object> settings = read(meta);
-    Map<String, Object> prices = new LinkedHashMap<>(prices());
-    if (settings.get(PRICES) instanceof Map<?, ?> stored) {
-      stored.forEach((key, value) -> prices.put(String.valueOf(key), value));
+    Map<String, Object> costs = new LinkedHashMap<>(costs());
+    if (settings.get(COSTS_KEY) instanceof Map<?, ?> stored) {
+      stored.forEach((key, value) -> costs.put(String.valueOf(key), value));
     }
     changes.forEach((name, value) -> {
-      String price = name.startsWith(PRICES + ".") ? name.substring(PRICES.length() + 1) : name;
-      if (prices.containsKey(price)) {
-        prices.put(price, price(name, value));
-      } else if (settings.get(name) instanceof String now) {
-        settings.put(name, text(name, now, value));
+      String costName = name.startsWith(COSTS_KEY + ".") ? name.substring(COSTS_KEY.length() + 1) : name;
+      if (costs.containsKey(costName)) {
+        costs.put(costName, parseCost(name, value));
+      } else if (settings.get(name) instanceof String current) {
+        settings.put(name, text(name, current, value));
       } else {
         throw new ConfigException("config item " + name + " not found");
       }
     });
-    settings.put(PRICES, prices);
+    settings.put(COSTS_KEY, costs);
     meta.limitedAbove(MetaKv.DOCUMENT_BYTES)
         .put(KEY, JsonMapper.shared().writeValueAsBytes(settings));
   }
 
-  private static double price(String name, Object value) {
+  private static double parseCost(String name, Object value) {
     if (value instanceof Number number && number.doubleValue() >= 0) {
       return number.doubleValue();
     }
@@ -73,9 +73,9 @@ public final class ControllerSettings {
   }
 
   /** Validates a value against the type of the current one: duration, boolean or string. */
-  private static String text(String name, String now, Object value) {
+  private static String text(String name, String current, Object value) {
     String text = String.valueOf(value);
-    if (now.equals("true") || now.equals("false")) {
+    if (current.equals("true") || current.equals("false")) {
       if (!text.equals("true") && !text.equals("false")) {
         throw new ConfigException(name + " must be true or false, not " + text);
       }
@@ -94,7 +94,7 @@ public final class ControllerSettings {
     settings.put("degraded-mode-wait-duration", "0s");
     settings.put("ltb-max-wait-duration", "30s");
     settings.put("ltb-token-rpc-max-delay", "1s");
-    settings.put(PRICES, prices());
+    settings.put(COSTS_KEY, costs());
     settings.put("enable-controller-trace-log", "false");
     settings.put(ADDRESS, "");
     settings.put("push-metrics-interval", "0s");
@@ -102,15 +102,15 @@ public final class ControllerSettings {
   }
 
   /** One request unit is 8 reads, 64 KiB read, one write, 1 KiB written, or 3 ms of CPU time. */
-  private static Map<String, Double> prices() {
-    Map<String, Double> prices = new LinkedHashMap<>();
-    prices.put("read-base-cost", 1.0 / 8);
-    prices.put("read-per-batch-base-cost", 1.0 / 2);
-    prices.put("read-cost-per-byte", 1.0 / (64 * 1024));
-    prices.put("write-base-cost", 1.0);
-    prices.put("write-per-batch-base-cost", 1.0);
-    prices.put("write-cost-per-byte", 1.0 / 1024);
-    prices.put("read-cpu-ms-cost", 1.0 / 3);
-    return prices;
+  private static Map<String, Double> costs() {
+    Map<String, Double> costs = new LinkedHashMap<>();
+    costs.put("read-base-cost", 1.0 / 8);
+    costs.put("read-per-batch-base-cost", 1.0 / 2);
+    costs.put("read-cost-per-byte", 1.0 / (64 * 1024));
+    costs.put("write-base-cost", 1.0);
+    costs.put("write-per-batch-base-cost", 1.0);
+    costs.put("write-cost-per-byte", 1.0 / 1024);
+    costs.put("read-cpu-ms-cost", 1.0 / 3);
+    return costs;
   }
 }

@@ -40,8 +40,8 @@ public final class ResourceGroups {
 
   private static final String ROOT = "resource_group/settings/";
   private static final String KEYSPACE_ROOT = "resource_group/keyspace/settings/";
-  private static final int NAME_MAX = 32;
-  private static final int PRIORITY_MAX = 16;
+  private static final int MAX_NAME_LENGTH = 32;
+  private static final int MAX_PRIORITY = 16;
   private static final int DEFAULT_PRIORITY = 8;
   private static final double INITIAL_TOKENS = 500_000;
 
@@ -50,7 +50,7 @@ public final class ResourceGroups {
    * this many accounts, an implicit group gets no account. Such a group has no rate limit, so only
    * its statistics are lost.
    */
-  static final long ACCOUNTS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
+  static final long MAX_ACCOUNTS = Share.PD_METADATA.bytes() / (16 << 10);
 
   /** A group's consumption and token bucket. Guarded by its own monitor. */
   private static final class Account {
@@ -66,7 +66,7 @@ public final class ResourceGroups {
    * The maximum number of clients across all groups. Beyond it, a group's new clients share one
    * slot.
    */
-  private static final long CLIENTS_MAX = Share.PD_METADATA.bytes() >> 10;
+  private static final long MAX_CLIENTS = Share.PD_METADATA.bytes() >> 10;
 
   private final AtomicLong clients = new AtomicLong();
   private final Clock clock;
@@ -127,11 +127,11 @@ public final class ResourceGroups {
 
   /** Returns the group, or null if it does not exist. */
   public @Nullable ResourceGroup get(long keyspaceId, String name, boolean withStatistics) {
-    ResourceGroup group = stored(keyspaceId, name);
-    return group == null ? null : described(keyspaceId, group, withStatistics);
+    ResourceGroup group = load(keyspaceId, name);
+    return group == null ? null : attachStatistics(keyspaceId, group, withStatistics);
   }
 
-  private @Nullable ResourceGroup stored(long keyspaceId, String name) {
+  private @Nullable ResourceGroup load(long keyspaceId, String name) {
     byte[] bytes = meta.get(root(keyspaceId) + name);
     if (bytes != null) {
       return parse(bytes);
@@ -147,7 +147,7 @@ public final class ResourceGroups {
     }
   }
 
-  private ResourceGroup described(long keyspaceId, ResourceGroup group, boolean withStatistics) {
+  private ResourceGroup attachStatistics(long keyspaceId, ResourceGroup group, boolean withStatistics) {
     Account account = accounts.get(root(keyspaceId) + group.getName());
     if (!withStatistics || account == null) {
       return group;
@@ -165,10 +165,10 @@ public final class ResourceGroups {
   public void add(long keyspaceId, ResourceGroup group) {
     boolean invalid =
         group.getName().isEmpty()
-            || group.getName().length() > NAME_MAX
-            || Integer.compareUnsigned(group.getPriority(), PRIORITY_MAX) > 0
+            || group.getName().length() > MAX_NAME_LENGTH
+            || Integer.compareUnsigned(group.getPriority(), MAX_PRIORITY) > 0
             || group.getMode() == GroupMode.UNRECOGNIZED
-            || group.getSerializedSize() > Stored.RECORD_BYTES_MAX;
+            || group.getSerializedSize() > Stored.MAX_RECORD_BYTES;
     if (invalid) {
       throw ResourceGroupException.invalid();
     }
@@ -181,7 +181,7 @@ public final class ResourceGroups {
    * @throws ResourceGroupException if it does not exist
    */
   public void modify(long keyspaceId, ResourceGroup group) {
-    if (stored(keyspaceId, group.getName()) == null) {
+    if (load(keyspaceId, group.getName()) == null) {
       throw ResourceGroupException.missing(group.getName());
     }
     add(keyspaceId, group);
@@ -194,7 +194,7 @@ public final class ResourceGroups {
     if (account != null) {
       TokenLimitSettings limits = group.getRUSettings().getRU().getSettings();
       synchronized (account) {
-        account.bucket.change(limits.getFillRate(), limits.getBurstLimit());
+        account.bucket.setLimits(limits.getFillRate(), limits.getBurstLimit());
       }
     }
   }
@@ -226,7 +226,7 @@ public final class ResourceGroups {
    */
   public @Nullable List<GrantedRUTokenBucket> acquire(
       long keyspaceId, TokenBucketRequest request, long client, long periodMillis) {
-    ResourceGroup group = stored(keyspaceId, request.getResourceGroupName());
+    ResourceGroup group = load(keyspaceId, request.getResourceGroupName());
     if (group == null || group.getMode() != GroupMode.RUMode) {
       return null;
     }
@@ -238,9 +238,9 @@ public final class ResourceGroups {
           Consumptions.sum(account.consumed, request.getConsumptionSinceLastRequest());
       for (RequestUnitItem item : request.getRuItems().getRequestRUList()) {
         int before = account.bucket.clients();
-        long id = clients.get() < CLIENTS_MAX || account.bucket.hasClient(client) ? client : 0;
+        long id = clients.get() < MAX_CLIENTS || account.bucket.hasClient(client) ? client : 0;
         TokenBucket.Grant grant =
-            account.bucket.take(id, item.getValue(), periodMillis, clock.monotonicNanos());
+            account.bucket.acquire(id, item.getValue(), periodMillis, clock.monotonicNanos());
         clients.addAndGet(account.bucket.clients() - before);
         granted.add(granted(grant));
       }
@@ -257,8 +257,8 @@ public final class ResourceGroups {
     Account created =
         new Account(
             new TokenBucket(limits.getFillRate(), limits.getBurstLimit(), INITIAL_TOKENS, now));
-    boolean kept = accounts.size() < ACCOUNTS_MAX || meta.pair(path) != null;
-    return kept ? accounts.computeIfAbsent(path, _ -> created) : created;
+    boolean shouldKeep = accounts.size() < MAX_ACCOUNTS || meta.pair(path) != null;
+    return shouldKeep ? accounts.computeIfAbsent(path, _ -> created) : created;
   }
 
   private static GrantedRUTokenBucket granted(TokenBucket.Grant grant) {

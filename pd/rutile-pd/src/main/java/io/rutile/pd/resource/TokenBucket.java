@@ -13,8 +13,8 @@ import java.util.Map;
  * <p>Not thread-safe: guarded by its group.
  */
 final class TokenBucket {
-  private static final double MILLIS = 1_000.0;
-  private static final double NANOS = 1_000_000_000.0;
+  private static final double MILLIS_PER_SECOND = 1_000.0;
+  private static final double NANOS_PER_SECOND = 1_000_000_000.0;
 
   /** A client that has been idle for this long loses its slot. */
   private static final long IDLE_NANOS = 600_000_000_000L;
@@ -40,7 +40,7 @@ final class TokenBucket {
   private static final class Slot {
     private double tokens;
     private double rate;
-    private double wantedRate;
+    private double requestedRate;
     private long lastRequestNanos;
   }
 
@@ -49,7 +49,7 @@ final class TokenBucket {
   private long burstLimit;
 
   /** Tokens not yet assigned to a client. */
-  private double free;
+  private double unassignedTokens;
 
   private long filledNanos;
 
@@ -59,43 +59,43 @@ final class TokenBucket {
    *     excess over the rate
    */
   TokenBucket(double fillRate, long burstLimit, double tokens, long nowNanos) {
-    this.free = tokens;
+    this.unassignedTokens = tokens;
     this.filledNanos = nowNanos;
-    change(fillRate, burstLimit);
+    setLimits(fillRate, burstLimit);
   }
 
   /** Changes the limits, keeping the current tokens. */
-  void change(double rate, long burst) {
+  void setLimits(double rate, long burst) {
     boolean moderated = burst == MODERATED;
     fillRate = moderated ? rate + MODERATED_EXCESS : rate;
     burstLimit = moderated ? (long) fillRate : burst;
   }
 
-  Grant take(long client, double wanted, long periodMillis, long nowNanos) {
-    fill(nowNanos);
-    if (wanted <= 0) {
-      leave(client);
+  Grant acquire(long client, double requested, long periodMillis, long nowNanos) {
+    refill(nowNanos);
+    if (requested <= 0) {
+      removeClient(client);
       return new Grant(0, 0, burstLimit);
     }
     if (burstLimit < 0) {
-      return new Grant(wanted, 0, burstLimit);
+      return new Grant(requested, 0, burstLimit);
     }
-    double periodSeconds = Math.max(1, periodMillis) / MILLIS;
+    double periodSeconds = Math.max(1, periodMillis) / MILLIS_PER_SECOND;
     boolean isNew = !slots.containsKey(client);
     Slot slot = slots.computeIfAbsent(client, id -> new Slot());
-    double sinceSeconds =
-        isNew ? periodSeconds : Math.min(periodSeconds, (nowNanos - slot.lastRequestNanos) / NANOS);
+    double elapsedSeconds =
+        isNew ? periodSeconds : Math.min(periodSeconds, (nowNanos - slot.lastRequestNanos) / NANOS_PER_SECOND);
     slot.lastRequestNanos = nowNanos;
-    slot.wantedRate = wanted / periodSeconds;
-    share();
+    slot.requestedRate = requested / periodSeconds;
+    rebalanceSlots();
     long burst = (long) (burstLimit * slot.rate / fillRate);
-    if (wanted <= slot.tokens) {
-      slot.tokens -= wanted;
-      return new Grant(wanted, 0, burst);
+    if (requested <= slot.tokens) {
+      slot.tokens -= requested;
+      return new Grant(requested, 0, burst);
     }
     double available = slot.tokens + slot.rate * periodSeconds;
-    double least = MIN_RATE_FRACTION * slot.rate * sinceSeconds;
-    double granted = Math.min(wanted, Math.max(available, least));
+    double minimum = MIN_RATE_FRACTION * slot.rate * elapsedSeconds;
+    double granted = Math.min(requested, Math.max(available, minimum));
     slot.tokens -= granted;
     return new Grant(granted, periodMillis, burst);
   }
@@ -108,40 +108,40 @@ final class TokenBucket {
     return slots.containsKey(client);
   }
 
-  private void leave(long client) {
+  private void removeClient(long client) {
     Slot slot = slots.remove(client);
     if (slot != null) {
-      free += slot.tokens;
-      share();
+      unassignedTokens += slot.tokens;
+      rebalanceSlots();
     }
   }
 
-  private void fill(long nowNanos) {
-    double seconds = (nowNanos - filledNanos) / NANOS;
+  private void refill(long nowNanos) {
+    double seconds = (nowNanos - filledNanos) / NANOS_PER_SECOND;
     filledNanos = nowNanos;
-    for (Slot gone : slots.values()) {
-      free += nowNanos - gone.lastRequestNanos > IDLE_NANOS ? gone.tokens : 0;
+    for (Slot idle : slots.values()) {
+      unassignedTokens += nowNanos - idle.lastRequestNanos > IDLE_NANOS ? idle.tokens : 0;
     }
     slots.values().removeIf(slot -> nowNanos - slot.lastRequestNanos > IDLE_NANOS);
     if (slots.isEmpty()) {
-      free = Math.min(free + fillRate * seconds, capacity());
+      unassignedTokens = Math.min(unassignedTokens + fillRate * seconds, capacity());
       return;
     }
     for (Slot slot : slots.values()) {
-      double all = slot.tokens + slot.rate * seconds;
-      slot.tokens = Math.min(all, room(slot));
-      free += all - slot.tokens;
+      double total = slot.tokens + slot.rate * seconds;
+      slot.tokens = Math.min(total, slotCapacity(slot));
+      unassignedTokens += total - slot.tokens;
     }
     for (Slot slot : slots.values()) {
-      double taken = Math.min(free, room(slot) - slot.tokens);
+      double taken = Math.min(unassignedTokens, slotCapacity(slot) - slot.tokens);
       slot.tokens += taken;
-      free -= taken;
+      unassignedTokens -= taken;
     }
-    free = 0;
+    unassignedTokens = 0;
   }
 
   /** The client's share of the capacity. */
-  private double room(Slot slot) {
+  private double slotCapacity(Slot slot) {
     return capacity() * slot.rate / fillRate;
   }
 
@@ -150,28 +150,28 @@ final class TokenBucket {
   }
 
   /** Divides the fill rate among the clients, and distributes the unassigned tokens. */
-  private void share() {
-    double even = fillRate / Math.max(1, slots.size());
-    double left = fillRate;
-    double more = 0;
+  private void rebalanceSlots() {
+    double evenRate = fillRate / Math.max(1, slots.size());
+    double spareRate = fillRate;
+    double excessDemand = 0;
     for (Slot slot : slots.values()) {
-      slot.rate = Math.min(even, slot.wantedRate);
-      left -= slot.rate;
-      more += Math.max(0, slot.wantedRate - even);
+      slot.rate = Math.min(evenRate, slot.requestedRate);
+      spareRate -= slot.rate;
+      excessDemand += Math.max(0, slot.requestedRate - evenRate);
     }
     for (Slot slot : slots.values()) {
-      double extra = Math.max(0, slot.wantedRate - even);
-      slot.rate += more > 0 ? left * extra / more : left / slots.size();
+      double extra = Math.max(0, slot.requestedRate - evenRate);
+      slot.rate += excessDemand > 0 ? spareRate * extra / excessDemand : spareRate / slots.size();
     }
     for (Slot slot : slots.values()) {
-      slot.tokens += free * slot.rate / fillRate;
+      slot.tokens += unassignedTokens * slot.rate / fillRate;
     }
-    free = slots.isEmpty() ? free : 0;
+    unassignedTokens = slots.isEmpty() ? unassignedTokens : 0;
   }
 
   /** The total balance, which is negative if the clients are in debt. */
   double tokens() {
-    double sum = free;
+    double sum = unassignedTokens;
     for (Slot slot : slots.values()) {
       sum += slot.tokens;
     }

@@ -68,10 +68,10 @@ public final class CopyMerge {
 
   /** Merges the copies that stores have sent. */
   public void drainInbox() {
-    for (KeyValue sent : meta.prefix(MetadataKeys.INBOX_PREFIX)) {
-      String key = sent.getKey().toStringUtf8();
+    for (KeyValue entry : meta.prefix(MetadataKeys.INBOX_PREFIX)) {
+      String key = entry.getKey().toStringUtf8();
       try {
-        merge(MetadataCopy.parse(sent.getValue().toByteArray()));
+        merge(MetadataCopy.parse(entry.getValue().toByteArray()));
       } catch (IOException e) {
         LOG.atWarn()
             .addKeyValue("key", key)
@@ -87,23 +87,23 @@ public final class CopyMerge {
       return;
     }
     MetadataCopy.Seen seen = copy.seen();
-    boolean lost =
+    boolean historyLost =
         !LeaderHistory.parse(meta.text(MetadataKeys.HISTORY))
             .includes(seen.leaderId(), seen.millis());
-    session.ids().continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), lost);
+    session.ids().continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), historyLost);
     session
         .oracle()
-        .raise(TimestampOracle.compose(lost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
+        .advanceTo(TimestampOracle.compose(historyLost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
     if (copy.policy().getVersion() > MemberAccess.stored(meta).getVersion()) {
       meta.exempt().put(AccessPolicy.KEY, copy.policy().toByteArray());
     }
-    if (lost) {
-      session.keyspaces().skipTo(number(copy, paths.keyspaceAllocId()) + KEYSPACE_MARGIN);
+    if (historyLost) {
+      session.keyspaces().reserveUpTo(number(copy, paths.keyspaceAllocId()) + KEYSPACE_MARGIN);
     }
     session.restoreKeyspaces(records(copy, paths.keyspaceMetaPrefix(), KeyspaceMeta.parser()));
     copy.safePoints()
         .forEach((scope, safePoint) -> session.gc().restoreSafePoint(GcScope.of(scope), safePoint));
-    if (lost) {
+    if (historyLost) {
       session.gc().pause(GC_BARRIER, GC_PAUSE.toSeconds());
       if (session.isBootstrapped()) {
         restoreStores(copy);
@@ -153,7 +153,7 @@ public final class CopyMerge {
 
   private static <M> List<M> records(MetadataCopy copy, String prefix, Parser<M> parser) {
     List<M> records = new ArrayList<>();
-    under(copy, prefix)
+    entriesWithPrefix(copy, prefix)
         .forEach((key, value) -> {
           try {
             records.add(parser.parseFrom(value));
@@ -174,17 +174,17 @@ public final class CopyMerge {
             Map.entry("schedulers", paths.schedulerPrefix()),
             Map.entry("resource groups", "resource_group/"))
         .forEach(setting -> {
-          Map<String, ByteString> own = new HashMap<>();
+          Map<String, ByteString> current = new HashMap<>();
           meta.prefix(setting.getValue())
-              .forEach(pair -> own.put(pair.getKey().toStringUtf8(), pair.getValue()));
-          if (!own.equals(under(copy, setting.getValue()))) {
+              .forEach(pair -> current.put(pair.getKey().toStringUtf8(), pair.getValue()));
+          if (!current.equals(entriesWithPrefix(copy, setting.getValue()))) {
             differing.add(setting.getKey());
           }
         });
     return differing;
   }
 
-  static Map<String, ByteString> under(MetadataCopy copy, String prefix) {
+  static Map<String, ByteString> entriesWithPrefix(MetadataCopy copy, String prefix) {
     return copy.pairs().entrySet().stream()
         .filter(pair -> pair.getKey().startsWith(prefix))
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));

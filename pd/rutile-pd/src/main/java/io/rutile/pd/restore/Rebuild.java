@@ -7,7 +7,7 @@ import io.rutile.base.file.Directories;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.pd.meta.MetaPaths;
-import io.rutile.pd.takeover.Inheritance;
+import io.rutile.pd.takeover.ImportedData;
 import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.access.AccessPolicy;
 import io.rutile.rpc.metadata.MetadataCopy;
@@ -34,7 +34,7 @@ public final class Rebuild {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
   /** If a store has not reached PD for this long, all of PD is gone, not just its leader. */
-  private static final Duration SILENCE = Duration.ofSeconds(10);
+  private static final Duration MIN_DOWNTIME = Duration.ofSeconds(10);
 
   private Rebuild() {}
 
@@ -47,58 +47,58 @@ public final class Rebuild {
    *     running
    */
   public static void run(Path directory, List<String> seeds, StoreCopies stores, Clock clock) {
-    Inheritance inheritance = new Inheritance(directory);
+    ImportedData importedData = new ImportedData(directory);
     if (Directories.mayExist(directory.resolve("identity"))) {
-      if (!inheritance.exists()) {
-        throw refused(directory + " holds a PD member's data; use an empty data directory");
+      if (!importedData.exists()) {
+        throw cannotRebuild(directory + " holds a PD member's data; use an empty data directory");
       }
       LOG.warn("--rebuild-from was applied at an earlier start and is ignored; remove the flag");
       return;
     }
-    StoreCopies.Answers answers = survey(seeds, stores);
-    long waitMillis = SILENCE.toMillis() - shortestSilence(answers);
+    StoreCopies.FetchResult result = fetchCopies(seeds, stores);
+    long waitMillis = MIN_DOWNTIME.toMillis() - minMillisSinceContact(result);
     if (waitMillis > 0) {
       LOG.info("checking that the old PD is gone");
       clock.awaitMonotonic(clock.monotonicNanos() + Duration.ofMillis(waitMillis).toNanos());
-      answers = survey(seeds, stores);
-      if (shortestSilence(answers) < SILENCE.toMillis()) {
-        throw refused(
+      result = fetchCopies(seeds, stores);
+      if (minMillisSinceContact(result) < MIN_DOWNTIME.toMillis()) {
+        throw cannotRebuild(
             "a store can still reach a PD leader; stop all members of the old PD, or add this one"
                 + " to it with --join");
       }
     }
-    inheritance.keep(pairs(answers.copies()));
-    report(answers);
+    importedData.save(pairs(result.copies()));
+    logResult(result);
   }
 
-  private static long shortestSilence(StoreCopies.Answers answers) {
-    return answers.copies().stream().mapToLong(c -> c.seen().silentMillis()).min().orElseThrow();
+  private static long minMillisSinceContact(StoreCopies.FetchResult result) {
+    return result.copies().stream().mapToLong(c -> c.seen().silentMillis()).min().orElseThrow();
   }
 
   /** Queries the seeds, then every store that is listed in a copy. */
-  private static StoreCopies.Answers survey(List<String> seeds, StoreCopies stores) {
+  private static StoreCopies.FetchResult fetchCopies(List<String> seeds, StoreCopies stores) {
     List<MetadataCopy> copies = new ArrayList<>();
     Map<String, String> failures = new TreeMap<>();
-    Set<String> asked = new TreeSet<>();
+    Set<String> queried = new TreeSet<>();
     Set<String> next = new TreeSet<>(seeds);
     while (!next.isEmpty()) {
-      StoreCopies.Answers answers = stores.ask(next);
-      asked.addAll(next);
-      failures.putAll(answers.failures());
-      for (MetadataCopy copy : answers.copies()) {
+      StoreCopies.FetchResult result = stores.fetch(next);
+      queried.addAll(next);
+      failures.putAll(result.failures());
+      for (MetadataCopy copy : result.copies()) {
         if (copies.isEmpty() || copies.getFirst().clusterId() == copy.clusterId()) {
           copies.add(copy);
           next.addAll(StoreCopies.addresses(stores(copy)));
-        } else if (asked.size() == Set.copyOf(seeds).size()) {
-          throw refused("the given stores belong to different clusters");
+        } else if (queried.size() == Set.copyOf(seeds).size()) {
+          throw cannotRebuild("the given stores belong to different clusters");
         }
       }
-      next.removeAll(asked);
+      next.removeAll(queried);
     }
     if (copies.stream().noneMatch(Rebuild::isComplete)) {
-      throw refused("no store returned a copy of PD's metadata: " + failures);
+      throw cannotRebuild("no store returned a copy of PD's metadata: " + failures);
     }
-    return new StoreCopies.Answers(copies, failures);
+    return new StoreCopies.FetchResult(copies, failures);
   }
 
   private static boolean isComplete(MetadataCopy copy) {
@@ -108,11 +108,11 @@ public final class Rebuild {
   private static List<Store> stores(MetadataCopy copy) {
     List<Store> stores = new ArrayList<>();
     String prefix = new MetaPaths(copy.clusterId()).storePrefix();
-    for (ByteString stored : CopyMerge.under(copy, prefix).values()) {
+    for (ByteString stored : CopyMerge.entriesWithPrefix(copy, prefix).values()) {
       try {
         stores.add(Store.parseFrom(stored));
       } catch (InvalidProtocolBufferException e) {
-        throw refused("store " + copy.storeId() + " has a corrupt list of stores");
+        throw cannotRebuild("store " + copy.storeId() + " has a corrupt list of stores");
       }
     }
     return stores;
@@ -121,7 +121,7 @@ public final class Rebuild {
   private static MetadataCopy newest(List<MetadataCopy> copies) {
     return copies.stream()
         .filter(Rebuild::isComplete)
-        .max(Comparator.comparingLong(Rebuild::windowOf))
+        .max(Comparator.comparingLong(Rebuild::tsoWindow))
         .orElseThrow();
   }
 
@@ -129,7 +129,7 @@ public final class Rebuild {
    * The TSO window in a copy. It gives the age of the copy's key-value pairs, which are older than
    * the rest of the copy.
    */
-  private static long windowOf(MetadataCopy copy) {
+  private static long tsoWindow(MetadataCopy copy) {
     ByteString window = copy.pairs().get(new MetaPaths(copy.clusterId()).timestamp());
     return window == null ? 0 : MetaKv.number(window.toByteArray());
   }
@@ -148,8 +148,8 @@ public final class Rebuild {
     return pairs;
   }
 
-  private static void report(StoreCopies.Answers answers) {
-    answers
+  private static void logResult(StoreCopies.FetchResult result) {
+    result
         .failures()
         .forEach((address, reason) ->
             LOG.atWarn()
@@ -157,11 +157,11 @@ public final class Rebuild {
                 .addKeyValue("error", reason)
                 .log(
                     "a store returned no copy of PD's metadata; PD merges it when the store returns"));
-    MetadataCopy newest = newest(answers.copies());
+    MetadataCopy newest = newest(result.copies());
     LOG.atInfo()
         .addKeyValue("cluster_id", Long.toUnsignedString(newest.clusterId()))
         .addKeyValue(
-            "stores", answers.copies().stream().map(MetadataCopy::storeId).distinct().count())
+            "stores", result.copies().stream().map(MetadataCopy::storeId).distinct().count())
         .log(
             "rebuilt PD from the stores: config, placement rules, schedulers, resource groups,"
                 + " keyspaces, safe points, GC barriers and access rules");
@@ -171,7 +171,7 @@ public final class Rebuild {
             + " dashboard's history");
   }
 
-  private static MetaStoreException refused(String text) {
+  private static MetaStoreException cannotRebuild(String text) {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, "cannot rebuild PD: " + text);
   }
 }

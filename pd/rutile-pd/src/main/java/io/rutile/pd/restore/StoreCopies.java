@@ -34,7 +34,7 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
   /**
    * @param failures the error for each address that returned no copy
    */
-  public record Answers(List<MetadataCopy> copies, Map<String, String> failures) {}
+  public record FetchResult(List<MetadataCopy> copies, Map<String, String> failures) {}
 
   /** The status addresses of the stores that can have a copy. */
   public static List<String> addresses(Collection<Store> stores) {
@@ -46,11 +46,11 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
         .toList();
   }
 
-  public Answers ask(Collection<String> addresses) {
+  public FetchResult fetch(Collection<String> addresses) {
     List<MetadataCopy> copies = new ArrayList<>();
     Map<String, String> failures = new TreeMap<>();
     if (addresses.isEmpty()) {
-      return new Answers(copies, failures);
+      return new FetchResult(copies, failures);
     }
     HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     if (tls != null) {
@@ -63,7 +63,7 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
       replies.forEach((address, reply) -> {
         try {
           MetadataCopy copy = parse(reply.join());
-          copies.add(copies.isEmpty() ? copy : sharing(copy, copies.getLast()));
+          copies.add(copies.isEmpty() ? copy : deduplicate(copy, copies.getLast()));
         } catch (IOException | CompletionException e) {
           failures.put(address, Causes.describe(e));
         }
@@ -71,7 +71,7 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
     } finally {
       client.shutdownNow();
     }
-    return new Answers(copies, failures);
+    return new FetchResult(copies, failures);
   }
 
   private CompletableFuture<HttpResponse<byte[]>> send(HttpClient client, String address) {
@@ -91,7 +91,7 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
    * Shares equal pairs with another copy. The copies are nearly identical, and those of many stores
    * would otherwise fill the heap.
    */
-  private static MetadataCopy sharing(MetadataCopy copy, MetadataCopy other) {
+  private static MetadataCopy deduplicate(MetadataCopy copy, MetadataCopy other) {
     Map<String, ByteString> pairs = new HashMap<>(other.pairs());
     pairs.entrySet().removeIf(pair -> !pair.getValue().equals(copy.pairs().get(pair.getKey())));
     copy.pairs().forEach(pairs::putIfAbsent);

@@ -41,25 +41,25 @@ import org.slf4j.spi.LoggingEventBuilder;
  */
 final class OldLocks {
   private static final Logger LOG = LoggerFactory.getLogger(OldLocks.class);
-  private static final int PAGE_LOCKS = 256;
+  private static final int SCAN_LIMIT = 256;
   private static final Duration REGION_TIMEOUT = Duration.ofSeconds(30);
 
   /** How long a transaction may block GC, regardless of its TTL. TiDB's default is the same. */
   private static final Duration MAX_WAIT = Duration.ofHours(24);
 
-  private record Owner(long startTs, ByteString primary) {}
+  private record Txn(long startTs, ByteString primary) {}
 
   private final Router router;
   private final LockResolver resolver;
   private final LockResolver aborter;
   private final Map<GcScope, Long> targets;
-  private final Set<Owner> running = new HashSet<>();
+  private final Set<Txn> running = new HashSet<>();
 
   /** For each scope, no lock below its value remains in the keys scanned so far. */
-  private final Map<GcScope, Long> clearUpTo;
+  private final Map<GcScope, Long> resolvedTs;
 
-  /** The maximum of {@link #clearUpTo} over all scopes. */
-  private long scanUpTo;
+  /** The maximum of {@link #resolvedTs} over all scopes. */
+  private long maxScanTs;
 
   OldLocks(Cluster cluster, Map<GcScope, Long> targets) {
     // Stores check only the API version of these requests, and V2 stores accept V1.
@@ -67,8 +67,8 @@ final class OldLocks {
     this.resolver = new LockResolver(router);
     this.aborter = LockResolver.ignoringTtls(router);
     this.targets = targets;
-    this.clearUpTo = new LinkedHashMap<>(targets);
-    this.scanUpTo = Collections.max(targets.values());
+    this.resolvedTs = new LinkedHashMap<>(targets);
+    this.maxScanTs = Collections.max(targets.values());
   }
 
   /** Returns each scope's target, or the start ts of an older transaction that is still running. */
@@ -88,12 +88,12 @@ final class OldLocks {
         }
         previous = locks;
         // The region may have split before all locks were resolved, so the page is scanned again.
-        if (!resolveEnded(locks, backoff)) {
-          from = after(route, locks);
+        if (!resolveFinishedTxns(locks, backoff)) {
+          from = nextStartKey(route, locks);
         }
       }
     }
-    return clearUpTo;
+    return resolvedTs;
   }
 
   private Optional<ScanLockResponse> scan(Route route, byte[] from, Backoff backoff) {
@@ -101,8 +101,8 @@ final class OldLocks {
         ScanLockRequest.newBuilder()
             .setStartKey(unsafeWrap(from))
             .setEndKey(unsafeWrap(route.end()))
-            .setMaxVersion(scanUpTo - 1)
-            .setLimit(PAGE_LOCKS);
+            .setMaxVersion(maxScanTs - 1)
+            .setLimit(SCAN_LIMIT);
     return Futures.await(
         router.attempt(
             route, Rpc.SCAN_LOCK, context -> request.setContext(context).build(), backoff));
@@ -121,7 +121,7 @@ final class OldLocks {
   }
 
   /** Where the next page starts, or null at the end. */
-  private static byte @Nullable [] after(Route route, List<LockInfo> page) {
+  private static byte @Nullable [] nextStartKey(Route route, List<LockInfo> page) {
     if (!page.isEmpty()) {
       return Bytes.next(page.getLast().getKey().toByteArray());
     }
@@ -129,20 +129,20 @@ final class OldLocks {
   }
 
   /** Resolves the locks of transactions that have ended, and returns whether there were any. */
-  private boolean resolveEnded(List<LockInfo> locks, Backoff backoff) {
-    Set<Owner> ended = new HashSet<>();
+  private boolean resolveFinishedTxns(List<LockInfo> locks, Backoff backoff) {
+    Set<Txn> ended = new HashSet<>();
     for (LockInfo lock : locks) {
-      Owner owner = new Owner(lock.getLockVersion(), lock.getPrimaryLock());
-      if (owner.startTs >= scanUpTo
-          || (ended.contains(owner) && lock.getLockType() != Op.PessimisticLock)) {
+      Txn txn = new Txn(lock.getLockVersion(), lock.getPrimaryLock());
+      if (txn.startTs >= maxScanTs
+          || (ended.contains(txn) && lock.getLockType() != Op.PessimisticLock)) {
         continue;
       }
-      if (!running.contains(owner) && tryResolve(lock, backoff)) {
-        ended.add(owner);
+      if (!running.contains(txn) && tryResolve(lock, backoff)) {
+        ended.add(txn);
       } else {
-        running.add(owner);
-        hold(scopeOf(lock.getKey()), lock);
-        hold(scopeOf(lock.getPrimaryLock()), lock);
+        running.add(txn);
+        holdSafePoint(scopeOf(lock.getKey()), lock);
+        holdSafePoint(scopeOf(lock.getPrimaryLock()), lock);
       }
     }
     return !ended.isEmpty();
@@ -158,15 +158,15 @@ final class OldLocks {
     if (heldMillis <= MAX_WAIT.toMillis()) {
       return false;
     }
-    about(LOG.atWarn(), lock).log("ending a transaction that has blocked GC for over 24 hours");
+    withLockFields(LOG.atWarn(), lock).log("ending a transaction that has blocked GC for over 24 hours");
     return Futures.await(aborter.resolveRegion(lock, backoff));
   }
 
-  private void hold(GcScope scope, LockInfo lock) {
-    if (lock.getLockVersion() < clearUpTo.getOrDefault(scope, 0L)) {
-      clearUpTo.put(scope, lock.getLockVersion());
-      scanUpTo = Collections.max(clearUpTo.values());
-      about(LOG.atInfo(), lock)
+  private void holdSafePoint(GcScope scope, LockInfo lock) {
+    if (lock.getLockVersion() < resolvedTs.getOrDefault(scope, 0L)) {
+      resolvedTs.put(scope, lock.getLockVersion());
+      maxScanTs = Collections.max(resolvedTs.values());
+      withLockFields(LOG.atInfo(), lock)
           .addKeyValue("keyspace_id", scope.keyspaceId())
           .log("a running transaction is blocking the GC safe point");
     }
@@ -182,7 +182,7 @@ final class OldLocks {
     return GcScope.of(GcScope.UNIFIED);
   }
 
-  private static LoggingEventBuilder about(LoggingEventBuilder event, LockInfo lock) {
+  private static LoggingEventBuilder withLockFields(LoggingEventBuilder event, LockInfo lock) {
     return event
         .addKeyValue("start_ts", lock.getLockVersion())
         .addKeyValue("key", Redaction.key(lock.getKey().toByteArray()))

@@ -32,7 +32,7 @@ public final class RetentionWorker implements AutoCloseable {
 
   private record Term(long number, RetentionRound round) {}
 
-  private final Supplier<@Nullable LeaderSession> leadership;
+  private final Supplier<@Nullable LeaderSession> sessions;
   private final ChannelPool channels;
   private final String ownUrl;
   private final Clock clock;
@@ -42,11 +42,11 @@ public final class RetentionWorker implements AutoCloseable {
   private @Nullable Term term;
 
   public RetentionWorker(
-      Supplier<@Nullable LeaderSession> leadership,
+      Supplier<@Nullable LeaderSession> sessions,
       ChannelPool channels,
       String ownUrl,
       Clock clock) {
-    this.leadership = leadership;
+    this.sessions = sessions;
     this.channels = channels;
     this.ownUrl = ownUrl;
     this.clock = clock;
@@ -59,9 +59,9 @@ public final class RetentionWorker implements AutoCloseable {
   private void run() {
     try {
       while (!closed.await(1, TimeUnit.SECONDS)) {
-        LeaderSession session = leadership.get();
+        LeaderSession session = sessions.get();
         if (session != null && session.isBootstrapped()) {
-          work(session);
+          runIfDue(session);
         }
       }
     } catch (InterruptedException e) {
@@ -69,7 +69,7 @@ public final class RetentionWorker implements AutoCloseable {
     }
   }
 
-  private void work(LeaderSession session) {
+  private void runIfDue(LeaderSession session) {
     Duration retention = session.config().current().gc().retention().duration();
     if (term == null || term.number != session.term()) {
       term =

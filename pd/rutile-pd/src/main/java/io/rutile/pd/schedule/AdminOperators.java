@@ -4,7 +4,7 @@ import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.schedule.checker.DamagedPeers;
+import io.rutile.pd.schedule.checker.CorruptPeerRepair;
 import io.rutile.pd.schedule.checker.RegionMerge;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
@@ -28,56 +28,56 @@ public final class AdminOperators {
   private AdminOperators() {}
 
   /** An administrator's request. */
-  public sealed interface Order {}
+  public sealed interface Request {}
 
-  public record TransferLeader(long regionId, long toStore) implements Order {}
+  public record TransferLeader(long regionId, long toStore) implements Request {}
 
   /** Places the region's voters on exactly these stores. */
-  public record TransferRegion(long regionId, List<Long> toStores) implements Order {}
+  public record TransferRegion(long regionId, List<Long> toStores) implements Request {}
 
-  public record TransferPeer(long regionId, long fromStore, long toStore) implements Order {}
+  public record TransferPeer(long regionId, long fromStore, long toStore) implements Request {}
 
-  public record AddPeer(long regionId, long store, boolean learner) implements Order {}
+  public record AddPeer(long regionId, long store, boolean learner) implements Request {}
 
-  public record RemovePeer(long regionId, long store) implements Order {}
+  public record RemovePeer(long regionId, long store) implements Request {}
 
   /** Removes all corrupt peers of a store, even where only one intact replica remains. */
-  public record RemoveDamagedPeers(long store) implements Order {}
+  public record RemoveCorruptPeers(long store) implements Request {}
 
-  public record Merge(long sourceRegionId, long targetRegionId) implements Order {}
+  public record Merge(long sourceRegionId, long targetRegionId) implements Request {}
 
   /**
    * @param policy {@code scan}, {@code approximate} or {@code usekey}
    */
-  public record Split(long regionId, String policy, List<byte[]> keys) implements Order {}
+  public record Split(long regionId, String policy, List<byte[]> keys) implements Request {}
 
-  public record Scatter(long regionId, String group, boolean skipStoreLimit) implements Order {}
+  public record Scatter(long regionId, String group, boolean skipStoreLimit) implements Request {}
 
   /** Rejects a request. It is an expected outcome, so it has no stack trace. */
-  private static final class Refusal extends RuntimeException {
+  private static final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private Refusal(String message) {
+    private RejectedException(String message) {
       super(message, null, false, false);
     }
   }
 
   /** Starts the request's operators. Returns null on success, or else the reason. */
   public static @Nullable String start(
-      SchedulingCoordinator coordinator, ClusterImage image, Order order) {
+      SchedulingCoordinator coordinator, ClusterImage image, Request adminRequest) {
     try {
       Planning planning = coordinator.planning(image);
-      return switch (order) {
+      return switch (adminRequest) {
         case Scatter scatter ->
             coordinator.scatter(
                 image, scatter.regionId(), scatter.group(), scatter.skipStoreLimit());
         case Merge merge -> start(coordinator, image, merge(planning, merge));
-        case RemoveDamagedPeers request ->
+        case RemoveCorruptPeers request ->
             start(coordinator, image, removals(planning, request.store()));
         case Split split -> start(coordinator, image, List.of(split(planning, split)));
         case TransferLeader request -> {
           RegionInfo region = region(planning, request.regionId());
-          peerOn(region, request.toStore());
+          requirePeerOn(region, request.toStore());
           yield build(
               coordinator,
               image,
@@ -87,7 +87,7 @@ public final class AdminOperators {
         case TransferPeer request -> build(coordinator, image, transfer(planning, request));
         case AddPeer request -> {
           RegionInfo region = region(planning, request.regionId());
-          checkFree(planning, region, request.store());
+          checkNoPeerOn(planning, region, request.store());
           OperatorBuilder builder =
               plan(planning, region, request.learner() ? "add-learner" : "add-peer");
           yield build(
@@ -99,43 +99,43 @@ public final class AdminOperators {
         }
         case RemovePeer request -> {
           RegionInfo region = region(planning, request.regionId());
-          peerOn(region, request.store());
+          requirePeerOn(region, request.store());
           yield build(
               coordinator, image, plan(planning, region, "remove-peer").remove(request.store()));
         }
       };
-    } catch (Refusal refusal) {
-      return refusal.getMessage();
+    } catch (RejectedException e) {
+      return e.getMessage();
     }
   }
 
   private static List<Operator> removals(Planning planning, long storeId) {
     StoreInfo store = planning.image().store(storeId);
     if (store == null) {
-      throw new Refusal("store " + storeId + " not found");
+      throw new RejectedException("store " + storeId + " not found");
     }
-    DamagedPeers damaged = new DamagedPeers(planning);
+    CorruptPeerRepair repair = new CorruptPeerRepair(planning);
     List<Operator> removals = new ArrayList<>();
-    for (DamagedPeers.Damaged one : damaged.on(store)) {
+    for (CorruptPeerRepair.CorruptPeer corrupt : repair.corruptPeersOn(store)) {
       Operator removal =
-          plan(planning, one.region(), DamagedPeers.REMOVAL).removeDamaged(storeId).build();
-      if (removal == null || !damaged.mayForceRemoval(one)) {
-        throw new Refusal(
+          plan(planning, corrupt.region(), CorruptPeerRepair.REMOVAL).removeCorrupt(storeId).build();
+      if (removal == null || !repair.mayForceRemoval(corrupt)) {
+        throw new RejectedException(
             Texts.format(
                 "nothing was removed: without store %d, region %d would lack a quorum, a leader or"
                     + " an intact replica",
-                storeId, one.region().id()));
+                storeId, corrupt.region().id()));
       }
       removals.add(removal);
     }
     if (removals.isEmpty()) {
-      throw new Refusal("store " + storeId + " reports no corrupt replicas");
+      throw new RejectedException("store " + storeId + " reports no corrupt replicas");
     }
     return removals;
   }
 
-  private static OperatorBuilder plan(Planning planning, RegionInfo region, String what) {
-    return planning.plan("admin-" + what, OperatorKind.ADMIN, region);
+  private static OperatorBuilder plan(Planning planning, RegionInfo region, String name) {
+    return planning.plan("admin-" + name, OperatorKind.ADMIN, region);
   }
 
   private static @Nullable String build(
@@ -154,18 +154,18 @@ public final class AdminOperators {
   private static RegionInfo region(Planning planning, long id) {
     RegionInfo region = planning.image().regions().region(id);
     if (region == null) {
-      throw new Refusal("region " + id + " not found");
+      throw new RejectedException("region " + id + " not found");
     }
     if (!region.isReported()) {
-      throw new Refusal("region " + id + " has no leader: it has not sent a heartbeat yet");
+      throw new RejectedException("region " + id + " has no leader: it has not sent a heartbeat yet");
     }
     return region;
   }
 
-  private static Peer peerOn(RegionInfo region, long store) {
+  private static Peer requirePeerOn(RegionInfo region, long store) {
     Peer peer = region.peerOnStore(store);
     if (peer == null) {
-      throw new Refusal(Texts.format("region %d has no peer in store %d", region.id(), store));
+      throw new RejectedException(Texts.format("region %d has no peer in store %d", region.id(), store));
     }
     return peer;
   }
@@ -173,17 +173,17 @@ public final class AdminOperators {
   private static void checkStore(Planning planning, long id) {
     StoreInfo store = planning.image().store(id);
     if (store == null) {
-      throw new Refusal("store " + id + " not found");
+      throw new RejectedException("store " + id + " not found");
     }
     if (!store.isUp()) {
-      throw new Refusal("store " + id + " is not up");
+      throw new RejectedException("store " + id + " is not up");
     }
   }
 
-  private static void checkFree(Planning planning, RegionInfo region, long store) {
+  private static void checkNoPeerOn(Planning planning, RegionInfo region, long store) {
     checkStore(planning, store);
     if (region.peerOnStore(store) != null) {
-      throw new Refusal(
+      throw new RejectedException(
           Texts.format("region %d has a peer in store %d already", region.id(), store));
     }
   }
@@ -191,7 +191,7 @@ public final class AdminOperators {
   private static OperatorBuilder transfer(Planning planning, TransferRegion request) {
     RegionInfo region = region(planning, request.regionId());
     if (request.toStores().isEmpty()) {
-      throw new Refusal("to_store_ids is empty");
+      throw new RejectedException("to_store_ids is empty");
     }
     OperatorBuilder builder = plan(planning, region, "move-region");
     for (long store : request.toStores()) {
@@ -208,8 +208,8 @@ public final class AdminOperators {
 
   private static OperatorBuilder transfer(Planning planning, TransferPeer request) {
     RegionInfo region = region(planning, request.regionId());
-    Peer peer = peerOn(region, request.fromStore());
-    checkFree(planning, region, request.toStore());
+    Peer peer = requirePeerOn(region, request.fromStore());
+    checkNoPeerOn(planning, region, request.toStore());
     OperatorBuilder builder = plan(planning, region, "move-peer").remove(request.fromStore());
     return RegionInfo.isLearner(peer)
         ? builder.addLearner(request.toStore())
@@ -223,16 +223,16 @@ public final class AdminOperators {
         target.equals(planning.image().regions().tree().after(source))
             || target.equals(planning.image().regions().tree().before(source));
     if (!adjacent) {
-      throw new Refusal(
+      throw new RejectedException(
           Texts.format("regions %d and %d are not adjacent", source.id(), target.id()));
     }
     if (!source.isHealthy() || !target.isHealthy()) {
-      throw new Refusal("cannot merge a region with down or pending peers");
+      throw new RejectedException("cannot merge a region with down or pending peers");
     }
     Proposal proposal =
         RegionMerge.merge(planning, "admin-merge-region", OperatorKind.ADMIN, source, target);
     if (proposal.isEmpty()) {
-      throw new Refusal(proposal.reason());
+      throw new RejectedException(proposal.reason());
     }
     return proposal.groups().getFirst();
   }
@@ -244,18 +244,18 @@ public final class AdminOperators {
           case "scan" -> CheckPolicy.SCAN;
           case "approximate" -> CheckPolicy.APPROXIMATE;
           case "usekey" -> CheckPolicy.USEKEY;
-          default -> throw new Refusal("check policy " + request.policy() + " is not supported");
+          default -> throw new RejectedException("check policy " + request.policy() + " is not supported");
         };
     if (policy == CheckPolicy.USEKEY && request.keys().isEmpty()) {
-      throw new Refusal("split keys are missing");
+      throw new RejectedException("split keys are missing");
     }
     for (byte[] key : request.keys()) {
       if (!region.contains(key)) {
-        throw new Refusal("a split key is not in region " + region.id());
+        throw new RejectedException("a split key is not in region " + region.id());
       }
     }
     OperatorStep step =
-        new OperatorStep.SplitInto(region.startKey(), region.endKey(), policy, request.keys());
+        new OperatorStep.Split(region.startKey(), region.endKey(), policy, request.keys());
     return new Operator("admin-split-region", OperatorKind.ADMIN, region, List.of(step));
   }
 }

@@ -22,24 +22,24 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: the cluster loop.
  */
 final class MapReadiness {
-  private static final double PREPARED_SHARE = 0.8;
-  private static final long PREPARE_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final double PREPARED_RATIO = 0.8;
+  private static final long PREPARE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /**
    * Two region heartbeat intervals. A region that does not report for longer has probably lost its
    * quorum.
    */
-  private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(2);
+  private static final long REPORT_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** The wait is extended only when more than this share of the map has newly reported. */
-  private static final double PROGRESS_SHARE = 0.01;
+  private static final double PROGRESS_RATIO = 0.01;
 
   private final long startNanos;
   private boolean reported;
   private long firstReportNanos;
   private boolean prepared;
   private boolean complete;
-  private boolean sized;
+  private boolean sizesKnown;
   private long progressNanos;
   private long missingAtProgress = Long.MAX_VALUE;
 
@@ -55,7 +55,7 @@ final class MapReadiness {
       reported = true;
       firstReportNanos = nowNanos;
     }
-    if (sized) {
+    if (sizesKnown) {
       return;
     }
     if (region.flow().measured()) {
@@ -70,34 +70,34 @@ final class MapReadiness {
     long now = image.nowNanos();
     prepared =
         prepared
-            || now - startNanos > PREPARE_NANOS
-            || hasReportedShare(image, PREPARED_SHARE, startNanos);
+            || now - startNanos > PREPARE_TIMEOUT_NANOS
+            || hasReportedRatio(image, PREPARED_RATIO, startNanos);
     // The stores may start long after PD.
-    if (prepared && reported && !sized) {
+    if (prepared && reported && !sizesKnown) {
       // A region that has not reported counts twice, since it lacks both a report and a size.
       long missing = 2 * missing(image) + unmeasured.size();
       if (now - firstReportNanos <= StoreInfo.DISCONNECT_NANOS) {
         // Each store's first heartbeat may reveal more missing replicas.
         missingAtProgress = Math.max(missingAtProgress, missing);
       }
-      if (missingAtProgress - missing > image.regions().size() * PROGRESS_SHARE) {
+      if (missingAtProgress - missing > image.regions().size() * PROGRESS_RATIO) {
         missingAtProgress = missing;
         progressNanos = now;
       }
-      boolean stalled = now - progressNanos > REPORT_NANOS;
-      complete = complete || stalled || hasReportedShare(image, 1, firstReportNanos);
+      boolean stalled = now - progressNanos > REPORT_TIMEOUT_NANOS;
+      complete = complete || stalled || hasReportedRatio(image, 1, firstReportNanos);
       // Balancing tolerates one unmeasured region, so a new cluster need not wait for the size of
       // its first region.
       if (stalled || (complete && unmeasured.size() <= 1)) {
-        sized = true;
+        sizesKnown = true;
         unmeasured = Set.of();
       }
     }
     return prepared;
   }
 
-  boolean admits(Scheduler scheduler, ScheduleConfig config) {
-    return scheduler.balancesSizes(config) ? sized : complete || !scheduler.balances();
+  boolean allows(Scheduler scheduler, ScheduleConfig config) {
+    return scheduler.balancesSizes(config) ? sizesKnown : complete || !scheduler.balances();
   }
 
   /** Whether regions that look empty may only be unmeasured. */
@@ -117,22 +117,22 @@ final class MapReadiness {
   }
 
   /**
-   * Whether at least {@code share} of the map's regions have reported, and the map has that share
+   * Whether at least {@code ratio} of the map's regions have reported, and the map has that share
    * of each store's own region count. Disconnected stores are ignored after a grace period.
    */
-  private static boolean hasReportedShare(ClusterImage image, double share, long sinceNanos) {
-    boolean early = image.nowNanos() - sinceNanos <= StoreInfo.DISCONNECT_NANOS;
-    long led = 0;
+  private static boolean hasReportedRatio(ClusterImage image, double ratio, long sinceNanos) {
+    boolean inGracePeriod = image.nowNanos() - sinceNanos <= StoreInfo.DISCONNECT_NANOS;
+    long leaderCount = 0;
     for (StoreInfo store : image.liveStores()) {
       StoreRegions known = image.regions().onStore(store.id());
-      led += known.leaderCount();
-      boolean awaited = early || !store.isDisconnected(image.nowNanos());
+      leaderCount += known.leaderCount();
+      boolean awaited = inGracePeriod || !store.isDisconnected(image.nowNanos());
       // A corrupt peer may be removed already, although its store still counts it.
-      int expected = store.stats().getRegionCount() - store.damagedRegions().size();
-      if (awaited && (!store.hasReported() || known.regionCount() < expected * share)) {
+      int expected = store.stats().getRegionCount() - store.corruptRegions().size();
+      if (awaited && (!store.hasReported() || known.regionCount() < expected * ratio)) {
         return false;
       }
     }
-    return led > 0 && led >= image.regions().size() * share;
+    return leaderCount > 0 && leaderCount >= image.regions().size() * ratio;
   }
 }

@@ -28,7 +28,7 @@ final class Patrol {
   /** The slices checked in the current round. */
   private int slices;
 
-  private boolean found;
+  private boolean foundWork;
 
   Patrol(long startNanos) {
     this.lastNanos = startNanos;
@@ -47,7 +47,7 @@ final class Patrol {
     int size = Math.max(MIN_SLICE, regions.size() / MAX_SLICES);
     List<RegionInfo> slice = regions.tree().scan(cursor, Bytes.EMPTY, size);
     for (RegionInfo region : slice) {
-      found |= check.test(region);
+      foundWork |= check.test(region);
     }
     cursor = slice.size() < size ? Bytes.EMPTY : slice.getLast().endKey();
     slices++;
@@ -58,10 +58,10 @@ final class Patrol {
   }
 
   private void endRound() {
-    if (!found) {
+    if (!foundWork) {
       intervalsToWait += Math.max(0, QUIET_ROUND_INTERVALS - slices);
     }
     slices = 0;
-    found = false;
+    foundWork = false;
   }
 }

@@ -18,13 +18,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerIds implements LongSupplier {
   private static final Logger LOG = LoggerFactory.getLogger(PeerIds.class);
-  private static final int LOW = 256;
+  private static final int LOW_WATERMARK = 256;
 
   /**
    * Several attempts are needed because splits use the same reserved IDs, and may exhaust them
    * again before a retry runs.
    */
-  private static final int ATTEMPTS = 5;
+  private static final int MAX_ATTEMPTS = 5;
 
   private final IdAllocator ids;
   private final Executor background;
@@ -42,7 +42,7 @@ public final class PeerIds implements LongSupplier {
 
   @Override
   public long getAsLong() {
-    if (!ids.hasReserved(LOW)) {
+    if (!ids.hasReserved(LOW_WATERMARK)) {
       fetch();
     }
     long id = ids.tryAllocate(1);
@@ -59,13 +59,13 @@ public final class PeerIds implements LongSupplier {
    * @param plan builds and starts operators, and returns the reason if they were rejected
    */
   public Optional<String> retryIfExhausted(Supplier<Optional<String>> plan) {
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       long before = misses.get();
-      Optional<String> refusal = plan.get();
-      if (refusal.isEmpty() || misses.get() == before) {
-        return refusal;
+      Optional<String> rejection = plan.get();
+      if (rejection.isEmpty() || misses.get() == before) {
+        return rejection;
       }
-      ids.reserve(LOW);
+      ids.reserve(LOW_WATERMARK);
     }
     return Optional.of("no peer ID is available yet");
   }
@@ -78,7 +78,7 @@ public final class PeerIds implements LongSupplier {
 
   private void fill() {
     try {
-      ids.reserve(LOW);
+      ids.reserve(LOW_WATERMARK);
     } catch (RutileException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to allocate peer ids");
     } finally {

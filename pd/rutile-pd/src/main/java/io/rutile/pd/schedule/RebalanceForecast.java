@@ -32,7 +32,7 @@ final class RebalanceForecast {
   private static final long MIN_MIB = 1024;
 
   /** Balancing tolerates an imbalance of about this fraction. */
-  private static final double MIN_SHARE = 0.01;
+  private static final double MIN_RATIO = 0.01;
 
   private long sampledNanos;
   private volatile Map<Long, Double> finalMib = Map.of();
@@ -57,28 +57,28 @@ final class RebalanceForecast {
         break;
       }
       if (move.status() == OperatorStatus.SUCCESS
-          && move.description().equals(BalanceRegionScheduler.MOVE)
+          && move.description().equals(BalanceRegionScheduler.OPERATOR_DESCRIPTION)
           && move.steps().getFirst() instanceof OperatorStep.AddLearner add
           && move.steps().getLast() instanceof OperatorStep.RemovePeer remove) {
         receivers.add(add.store());
-        join(groups, add.store(), remove.store());
+        union(groups, add.store(), remove.store());
       }
     }
     Map<Long, Double> sizes = new HashMap<>();
-    groups.values().stream().distinct().forEach(group -> level(image, group, sizes));
+    groups.values().stream().distinct().forEach(group -> equalizeScores(image, group, sizes));
     sizes.keySet().retainAll(receivers);
     finalMib = sizes;
   }
 
-  private static void join(Map<Long, Set<Long>> groups, long one, long other) {
-    Set<Long> group = groups.computeIfAbsent(one, _ -> new HashSet<>(Set.of(one)));
-    if (!group.contains(other)) {
-      group.addAll(groups.getOrDefault(other, Set.of(other)));
+  private static void union(Map<Long, Set<Long>> groups, long a, long b) {
+    Set<Long> group = groups.computeIfAbsent(a, _ -> new HashSet<>(Set.of(a)));
+    if (!group.contains(b)) {
+      group.addAll(groups.getOrDefault(b, Set.of(b)));
       group.forEach(store -> groups.put(store, group));
     }
   }
 
-  private static void level(ClusterImage image, Set<Long> group, Map<Long, Double> sizes) {
+  private static void equalizeScores(ClusterImage image, Set<Long> group, Map<Long, Double> sizes) {
     List<StoreInfo> stores =
         image.liveStores().stream().filter(store -> group.contains(store.id())).toList();
     double score =
@@ -89,7 +89,7 @@ final class RebalanceForecast {
     for (StoreInfo store : stores) {
       double size = score * mibPerScore(image, store);
       if (size - image.regions().onStore(store.id()).regionSizeMib()
-          >= Math.max(MIN_MIB, size * MIN_SHARE)) {
+          >= Math.max(MIN_MIB, size * MIN_RATIO)) {
         sizes.put(store.id(), size);
       }
     }
@@ -99,10 +99,10 @@ final class RebalanceForecast {
    * The MiB of data per unit of region score. Using the slope excludes the penalty for low space.
    */
   private static double mibPerScore(ClusterImage image, StoreInfo store) {
-    StoreRegions held = image.regions().onStore(store.id());
+    StoreRegions regions = image.regions().onStore(store.id());
     ScheduleConfig config = image.config().schedule();
     return 1
-        / (StoreScores.regionScore(store, held, config, 1)
-            - StoreScores.regionScore(store, held, config, 0));
+        / (StoreScores.regionScore(store, regions, config, 1)
+            - StoreScores.regionScore(store, regions, config, 0));
   }
 }

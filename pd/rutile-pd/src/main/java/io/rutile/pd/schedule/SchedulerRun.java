@@ -14,7 +14,7 @@ import java.util.List;
 public final class SchedulerRun {
   private static final long MIN_INTERVAL_NANOS = 10_000_000L;
   private static final long MAX_INTERVAL_NANOS = 5_000_000_000L;
-  private static final double GROWTH = 1.3;
+  private static final double BACKOFF_FACTOR = 1.3;
 
   private Scheduler scheduler;
   private long intervalNanos = MIN_INTERVAL_NANOS;
@@ -76,17 +76,17 @@ public final class SchedulerRun {
     }
     Proposal proposal = scheduler.propose(planning);
     boolean started = false;
-    String refusal = null;
+    String lastRejection = null;
     for (List<Operator> group : proposal.groups()) {
-      String refused = planning.operators().add(planning.image(), group);
-      started |= refused == null;
-      refusal = refused == null ? refusal : refused;
+      String rejection = planning.operators().add(planning.image(), group);
+      started |= rejection == null;
+      lastRejection = rejection == null ? lastRejection : rejection;
     }
     diagnosedNanos = now;
-    status = started ? "scheduling" : refusal == null ? "normal" : "pending";
-    summary = started ? "" : refusal == null ? proposal.reason() : refusal;
+    status = started ? "scheduling" : lastRejection == null ? "normal" : "pending";
+    summary = started ? "" : lastRejection == null ? proposal.reason() : lastRejection;
     intervalNanos =
-        started ? MIN_INTERVAL_NANOS : (long) Math.min(MAX_INTERVAL_NANOS, intervalNanos * GROWTH);
+        started ? MIN_INTERVAL_NANOS : (long) Math.min(MAX_INTERVAL_NANOS, intervalNanos * BACKOFF_FACTOR);
     nextNanos = now + intervalNanos;
   }
 }

@@ -78,7 +78,7 @@ public final class SchedulerTable {
   /** The schedulers as loaded, before any change. */
   public List<Scheduler> initial() {
     List<Scheduler> schedulers = new ArrayList<>();
-    settings.forEach((name, set) -> schedulers.add(SchedulerFactory.create(name, set)));
+    settings.forEach((name, schedulerSettings) -> schedulers.add(SchedulerFactory.create(name, schedulerSettings)));
     return schedulers;
   }
 
@@ -92,24 +92,24 @@ public final class SchedulerTable {
   public void add(String name, long storeId, KeyRanges ranges) {
     lock.lock();
     try {
-      Map<String, Object> known = settings.get(name);
-      Map<String, Object> wanted = Map.of();
+      Map<String, Object> current = settings.get(name);
+      Map<String, Object> newSettings = Map.of();
       if (SchedulerFactory.hasStores(name)) {
         if (storeId == 0) {
           throw new SchedulerException("store_id of " + name + " is missing");
         }
-        wanted = SchedulerFactory.withStore(known == null ? Map.of() : known, storeId, ranges);
+        newSettings = SchedulerFactory.withStore(current == null ? Map.of() : current, storeId, ranges);
       } else if (!ranges.equals(KeyRanges.ALL)) {
         if (!SchedulerFactory.hasRanges(name)) {
           throw new SchedulerException(name + " does not support key ranges");
         }
-        wanted = SchedulerFactory.ranged(ranges);
+        newSettings = SchedulerFactory.settingsForRanges(ranges);
       }
       checkConflict(name);
-      if (known != null && !SchedulerFactory.hasStores(name)) {
+      if (current != null && !SchedulerFactory.hasStores(name)) {
         throw new SchedulerException("scheduler already exists: " + name);
       }
-      save(name, wanted);
+      save(name, newSettings);
     } finally {
       lock.unlock();
     }
@@ -120,7 +120,7 @@ public final class SchedulerTable {
    *
    * @throws SchedulerException if it already exists, or the settings are invalid
    */
-  public void addWith(String name, Map<String, ?> items) {
+  public void addWithSettings(String name, Map<String, ?> items) {
     lock.lock();
     try {
       if (settings.containsKey(name)) {
@@ -163,8 +163,8 @@ public final class SchedulerTable {
    *
    * @throws SchedulerException if the job is invalid, or an unfinished job has its alias
    */
-  public void addRangeJob(Map<String, ?> order, KeyRanges ranges, Instant now) {
-    changeRangeJobs(known -> BalanceRangeScheduler.withJob(known, order, ranges, now));
+  public void addRangeJob(Map<String, ?> request, KeyRanges ranges, Instant now) {
+    changeRangeJobs(current -> BalanceRangeScheduler.withJob(current, request, ranges, now));
   }
 
   /**
@@ -173,7 +173,7 @@ public final class SchedulerTable {
    * @throws SchedulerException if it does not exist or has ended
    */
   public void cancelRangeJob(long id, Instant now) {
-    changeRangeJobs(known -> BalanceRangeScheduler.withoutJob(known, id, now));
+    changeRangeJobs(current -> BalanceRangeScheduler.withoutJob(current, id, now));
   }
 
   private void changeRangeJobs(UnaryOperator<Map<String, Object>> change) {
@@ -216,18 +216,18 @@ public final class SchedulerTable {
   public void configure(String name, Map<String, ?> items) {
     lock.lock();
     try {
-      Map<String, Object> known = settings.get(name);
-      if (known == null) {
+      Map<String, Object> current = settings.get(name);
+      if (current == null) {
         throw SchedulerException.notFound(name);
       }
-      Map<String, Object> wanted =
-          new LinkedHashMap<>(SchedulerFactory.create(name, known).settings());
+      Map<String, Object> newSettings =
+          new LinkedHashMap<>(SchedulerFactory.create(name, current).settings());
       items.forEach((item, value) -> {
-        if (wanted.replace(item, value) == null) {
+        if (newSettings.replace(item, value) == null) {
           throw new SchedulerException("config item " + item + " of " + name + " not found");
         }
       });
-      save(name, SchedulerFactory.create(name, wanted).settings());
+      save(name, SchedulerFactory.create(name, newSettings).settings());
     } finally {
       lock.unlock();
     }
@@ -238,15 +238,15 @@ public final class SchedulerTable {
    * since only their number is unbounded. An evict-leader scheduler can therefore be added even if
    * PD is out of space.
    */
-  private void save(String name, Map<String, Object> wanted) {
+  private void save(String name, Map<String, Object> newSettings) {
     boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));
-    save(perRange ? meta : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, wanted);
+    save(perRange ? meta : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, newSettings);
   }
 
-  private void save(MetaKv target, String name, Map<String, Object> wanted) {
-    Scheduler scheduler = SchedulerFactory.create(name, wanted);
-    target.put(paths.schedulerPrefix() + name, JSON.writeValueAsBytes(wanted));
-    settings.put(name, wanted);
+  private void save(MetaKv target, String name, Map<String, Object> newSettings) {
+    Scheduler scheduler = SchedulerFactory.create(name, newSettings);
+    target.put(paths.schedulerPrefix() + name, JSON.writeValueAsBytes(newSettings));
+    settings.put(name, newSettings);
     onLoop.accept(coordinator -> coordinator.install(scheduler));
   }
 
@@ -263,19 +263,19 @@ public final class SchedulerTable {
         return;
       }
       int dash = name.lastIndexOf('-');
-      String bare = dash < 0 ? "" : name.substring(0, dash);
-      Map<String, Object> known = settings.get(bare);
-      if (known == null
-          || !SchedulerFactory.hasStores(bare)
-          || !(known.get(STORES) instanceof Map<?, ?> stores)
+      String baseName = dash < 0 ? "" : name.substring(0, dash);
+      Map<String, Object> current = settings.get(baseName);
+      if (current == null
+          || !SchedulerFactory.hasStores(baseName)
+          || !(current.get(STORES) instanceof Map<?, ?> stores)
           || !stores.containsKey(name.substring(dash + 1))) {
         throw SchedulerException.notFound(name);
       }
       if (stores.size() == 1) {
-        drop(bare);
+        drop(baseName);
       } else {
         long store = Long.parseLong(name.substring(dash + 1));
-        save(bare, SchedulerFactory.withoutStore(known, store));
+        save(baseName, SchedulerFactory.withoutStore(current, store));
       }
     } finally {
       lock.unlock();
@@ -296,8 +296,8 @@ public final class SchedulerTable {
   public @Nullable Map<String, Object> settings(String name) {
     lock.lock();
     try {
-      Map<String, Object> known = settings.get(name);
-      return known == null ? null : SchedulerFactory.create(name, known).settings();
+      Map<String, Object> current = settings.get(name);
+      return current == null ? null : SchedulerFactory.create(name, current).settings();
     } finally {
       lock.unlock();
     }
@@ -313,16 +313,16 @@ public final class SchedulerTable {
   }
 
   /** The reject-leader labels. The label scheduler exists while there are any. */
-  public List<Map<String, String>> rejectedLeaders() {
-    Map<String, Object> known = settings(LabelScheduler.NAME);
+  public List<Map<String, String>> rejectLeaderLabels() {
+    Map<String, Object> current = settings(LabelScheduler.NAME);
     List<Map<String, String>> labels = new ArrayList<>();
-    if (known != null && known.get(LabelScheduler.REJECT_LEADER) instanceof List<?> pairs) {
+    if (current != null && current.get(LabelScheduler.REJECT_LEADER) instanceof List<?> pairs) {
       for (Object pair : pairs) {
         if (pair instanceof Map<?, ?> label) {
-          Map<String, String> one = new LinkedHashMap<>();
-          one.put("key", String.valueOf(label.get("key")));
-          one.put("value", String.valueOf(label.get("value")));
-          labels.add(one);
+          Map<String, String> entry = new LinkedHashMap<>();
+          entry.put("key", String.valueOf(label.get("key")));
+          entry.put("value", String.valueOf(label.get("value")));
+          labels.add(entry);
         }
       }
     }
@@ -330,10 +330,10 @@ public final class SchedulerTable {
   }
 
   /** Adds or removes a reject-leader label. */
-  public void rejectLeader(String key, String value, boolean rejected) {
+  public void setRejectLeaderLabel(String key, String value, boolean rejected) {
     lock.lock();
     try {
-      List<Map<String, String>> labels = rejectedLeaders();
+      List<Map<String, String>> labels = rejectLeaderLabels();
       Map<String, String> label = new LinkedHashMap<>();
       label.put("key", key);
       label.put("value", value);

@@ -5,7 +5,7 @@ import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.checker.CheckerKind;
-import io.rutile.pd.schedule.checker.DamagedPeers;
+import io.rutile.pd.schedule.checker.CorruptPeerRepair;
 import io.rutile.pd.schedule.checker.JointStateChecker;
 import io.rutile.pd.schedule.checker.MergeChecker;
 import io.rutile.pd.schedule.checker.ReplicaChecker;
@@ -52,7 +52,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulingCoordinator.class);
 
   /** The limit on regions queued for a priority check. The rest are left to the patrol. */
-  private static final int MAX_URGENT = 4096;
+  private static final int MAX_SUSPECT_REGIONS = 4096;
 
   private static final int BACKLOG_CHECKS_PER_TICK = 32;
 
@@ -70,7 +70,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Patrol patrol;
   private final Stalls stalls;
   private final RebalanceForecast rebalance;
-  private final Set<Long> urgent = new LinkedHashSet<>();
+  private final Set<Long> suspectRegions = new LinkedHashSet<>();
 
   /**
    * Small regions that are waiting for {@code merge-schedule-limit}. The regions of a dropped table
@@ -80,10 +80,10 @@ public final class SchedulingCoordinator implements Coordinator {
   private final SequencedSet<Long> mergeBacklog = new LinkedHashSet<>();
 
   /** Why each store's corrupt replicas are kept, as last logged. */
-  private final Map<Long, String> repairObstacles = new HashMap<>();
+  private final Map<Long, String> repairBlockReasons = new HashMap<>();
 
   /**
-   * The result of {@link DamagedPeers#firstReported} for each store's last heartbeat, keyed by
+   * The result of {@link CorruptPeerRepair#firstReported} for each store's last heartbeat, keyed by
    * store ID.
    */
   private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
@@ -193,7 +193,7 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   /** Suspends scheduling until the region map has been refilled, as after a start. */
-  public void prepareAgain() {
+  public void resetReadiness() {
     readiness = new MapReadiness(nowNanos);
   }
 
@@ -244,11 +244,11 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   private @Nullable String start(ClusterImage image, Proposal proposal) {
-    String refusal = null;
+    String rejection = null;
     for (List<Operator> group : proposal.groups()) {
-      refusal = operators.add(image, group);
+      rejection = operators.add(image, group);
     }
-    return refusal;
+    return rejection;
   }
 
   @Override
@@ -267,18 +267,18 @@ public final class SchedulingCoordinator implements Coordinator {
   public void onStore(ClusterImage image, StoreStats stats) {
     hot.report(stats, image.regions()::region, image.nowNanos());
     StoreInfo store = image.store(stats.getStoreId());
-    if (store != null && !store.damagedRegions().isEmpty() && !isHalted(image)) {
+    if (store != null && !store.corruptRegions().isEmpty() && !isHalted(image)) {
       Planning planning = planning(image);
-      DamagedPeers damaged = new DamagedPeers(planning);
+      CorruptPeerRepair repair = new CorruptPeerRepair(planning);
       Map<Long, Long> peers =
-          damaged.firstReported(store, firstReported.getOrDefault(store.id(), Map.of()));
+          repair.firstReported(store, firstReported.getOrDefault(store.id(), Map.of()));
       firstReported.put(store.id(), peers);
-      DamagedPeers.Removals removals = damaged.removals(store, peers, makeUpObstacle(image));
-      logObstacle(store.id(), removals.obstacle());
+      CorruptPeerRepair.Removals removals = repair.removals(store, peers, makeUpDisabledReason(image));
+      logRepairBlocked(store.id(), removals.blockReason());
       removals.operators().forEach(removal -> start(image, Proposal.of(removal)));
-      damaged.on(store).forEach(one -> replaceDamaged(planning, one.region()));
+      repair.corruptPeersOn(store).forEach(corrupt -> replaceCorruptPeer(planning, corrupt.region()));
     } else {
-      repairObstacles.remove(stats.getStoreId());
+      repairBlockReasons.remove(stats.getStoreId());
       firstReported.remove(stats.getStoreId());
     }
   }
@@ -286,7 +286,7 @@ public final class SchedulingCoordinator implements Coordinator {
   /**
    * Returns the setting or pause that keeps PD from adding missing peers, or null if there is none.
    */
-  public @Nullable String makeUpObstacle(ClusterImage image) {
+  public @Nullable String makeUpDisabledReason(ClusterImage image) {
     boolean byRules = image.config().replication().enablePlacementRules();
     if (isPaused(byRules ? CheckerKind.RULE : CheckerKind.REPLICA)) {
       return "the " + (byRules ? "rule" : "replica") + " checker is paused";
@@ -301,19 +301,19 @@ public final class SchedulingCoordinator implements Coordinator {
     return schedule.replicaScheduleLimit() == 0 ? "replica-schedule-limit is 0" : null;
   }
 
-  private void logObstacle(long storeId, @Nullable String obstacle) {
-    if (obstacle == null) {
-      repairObstacles.remove(storeId);
-    } else if (!obstacle.equals(repairObstacles.put(storeId, obstacle))) {
+  private void logRepairBlocked(long storeId, @Nullable String reason) {
+    if (reason == null) {
+      repairBlockReasons.remove(storeId);
+    } else if (!reason.equals(repairBlockReasons.put(storeId, reason))) {
       LOG.atWarn()
           .addKeyValue("store_id", storeId)
-          .addKeyValue("reason", obstacle)
+          .addKeyValue("reason", reason)
           .log("keeping corrupt replicas that cannot be removed safely; fix that, or add a store");
     }
   }
 
-  private boolean replaceDamaged(Planning planning, RegionInfo region) {
-    Operator replacement = new DamagedPeers(planning).replacement(region);
+  private boolean replaceCorruptPeer(Planning planning, RegionInfo region) {
+    Operator replacement = new CorruptPeerRepair(planning).replacement(region);
     return replacement != null && start(planning.image(), Proposal.of(replacement)) == null;
   }
 
@@ -329,34 +329,34 @@ public final class SchedulingCoordinator implements Coordinator {
       return;
     }
     Planning planning = planning(image);
-    checkUrgent(planning);
+    checkSuspectRegions(planning);
     checkMergeBacklog(planning);
     long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
     patrol.onTick(nowNanos, interval, image.regions(), region -> check(planning, region));
     for (SchedulerRun run : runs.values()) {
-      if (readiness.admits(run.scheduler(), planning.schedule())) {
+      if (readiness.allows(run.scheduler(), planning.schedule())) {
         run.runWhenDue(planning);
       }
     }
   }
 
   /** Queues regions to be checked ahead of the patrol. */
-  public void checkSoon(Collection<Long> regionIds) {
+  public void addSuspectRegions(Collection<Long> regionIds) {
     for (long id : regionIds) {
-      if (urgent.size() < MAX_URGENT) {
-        urgent.add(id);
+      if (suspectRegions.size() < MAX_SUSPECT_REGIONS) {
+        suspectRegions.add(id);
       }
     }
   }
 
-  private void checkUrgent(Planning planning) {
-    for (long id : urgent) {
+  private void checkSuspectRegions(Planning planning) {
+    for (long id : suspectRegions) {
       RegionInfo region = planning.image().regions().region(id);
       if (region != null) {
         check(planning, region);
       }
     }
-    urgent.clear();
+    suspectRegions.clear();
   }
 
   private void checkMergeBacklog(Planning planning) {
@@ -381,7 +381,7 @@ public final class SchedulingCoordinator implements Coordinator {
     if (!MergeChecker.isSmall(planning.schedule(), region) || mayMerge(planning)) {
       return mergeChecker.check(planning, region);
     }
-    if (mergeBacklog.size() < MAX_URGENT) {
+    if (mergeBacklog.size() < MAX_SUSPECT_REGIONS) {
       mergeBacklog.add(region.id());
     }
     return Proposal.nothing("merge-schedule-limit is reached");
@@ -392,7 +392,7 @@ public final class SchedulingCoordinator implements Coordinator {
     if (operators.operator(region.id()) != null || region.leader() == null) {
       return false;
     }
-    if (replaceDamaged(planning, region)) {
+    if (replaceCorruptPeer(planning, region)) {
       return true;
     }
     for (CheckerKind checker : CheckerKind.values()) {
@@ -413,11 +413,11 @@ public final class SchedulingCoordinator implements Coordinator {
       case JOINT_STATE -> JointStateChecker.check(planning, region);
       case SPLIT -> SplitChecker.check(planning, region);
       case RULE ->
-          planning.byRules()
+          planning.usesPlacementRules()
               ? RuleChecker.check(planning, region)
               : Proposal.nothing("rules are disabled");
       case REPLICA ->
-          planning.byRules()
+          planning.usesPlacementRules()
               ? Proposal.nothing("rules are enabled")
               : ReplicaChecker.check(planning, region);
       case MERGE ->

@@ -42,7 +42,7 @@ public final class Stalls {
   }
 
   /** Work that has not advanced for some minutes. */
-  public record Stall(Work work, long storeId, String obstacle) {}
+  public record Stall(Work work, long storeId, String reason) {}
 
   private record Key(Work work, long storeId) {}
 
@@ -68,7 +68,7 @@ public final class Stalls {
     }
     sampledNanos = image.nowNanos();
     Round round = new Round(coordinator.planning(image));
-    image.liveStores().forEach(round::examine);
+    image.liveStores().forEach(round::checkStore);
     samples = round.next;
     current = List.copyOf(round.stalls);
   }
@@ -85,43 +85,43 @@ public final class Stalls {
       this.image = planning.image();
     }
 
-    void examine(StoreInfo store) {
-      StoreRegions held = image.regions().onStore(store.id());
+    void checkStore(StoreInfo store) {
+      StoreRegions regions = image.regions().onStore(store.id());
       if (store.isRemoving() || image.isDown(store)) {
-        if (held.regionCount() > 0) {
+        if (regions.regionCount() > 0) {
           Work work = store.isRemoving() ? Work.REMOVAL : Work.REPAIR;
-          track(work, store, held.regionCount(), () -> replicaObstacle(store, anyRegion(held)));
+          track(work, store, regions.regionCount(), () -> replicaStallReason(store, anyRegion(regions)));
         }
         return;
       }
       if (store.isPreparing()) {
-        track(Work.FILLING, store, -held.regionCount(), () -> fillingObstacle(store));
+        track(Work.FILLING, store, -regions.regionCount(), () -> fillingStallReason(store));
       }
-      List<RegionInfo> leaders = leadersToEvict(store, held);
+      List<RegionInfo> leaders = leadersToEvict(store, regions);
       if (!leaders.isEmpty()) {
         track(
-            Work.EVICTION, store, leaders.size(), () -> leaderObstacle(store, leaders.getFirst()));
+            Work.EVICTION, store, leaders.size(), () -> leaderStallReason(store, leaders.getFirst()));
       }
     }
 
     private void track(
-        Work work, StoreInfo store, long remaining, Supplier<@Nullable String> obstacle) {
+        Work work, StoreInfo store, long remaining, Supplier<@Nullable String> reason) {
       Key key = new Key(work, store.id());
       Sample last = samples.get(key);
       long advanced =
           last == null || remaining < last.remaining ? sampledNanos : last.advancedNanos;
       next.put(key, new Sample(remaining, advanced));
       if (sampledNanos - advanced >= STALL_NANOS) {
-        String found = coordinator.isHalted(image) ? "scheduling is halted" : obstacle.get();
-        if (found != null) {
-          stalls.add(new Stall(work, store.id(), found));
+        String cause = coordinator.isHalted(image) ? "scheduling is halted" : reason.get();
+        if (cause != null) {
+          stalls.add(new Stall(work, store.id(), cause));
         }
       }
     }
 
-    private RegionInfo anyRegion(StoreRegions held) {
+    private RegionInfo anyRegion(StoreRegions regions) {
       long id =
-          Stream.of(held.followers(), held.leaders(), held.learners())
+          Stream.of(regions.followers(), regions.leaders(), regions.learners())
               .filter(ids -> ids.size() > 0)
               .findFirst()
               .orElseThrow()
@@ -129,12 +129,12 @@ public final class Stalls {
       return Objects.requireNonNull(image.regions().region(id));
     }
 
-    private List<RegionInfo> leadersToEvict(StoreInfo store, StoreRegions held) {
+    private List<RegionInfo> leadersToEvict(StoreInfo store, StoreRegions regions) {
       List<RegionInfo> leaders = new ArrayList<>();
       if (planning.rejectingLeaders().contains(store.id())
           && !store.isDisconnected(image.nowNanos())) {
         List<SchedulerRun> runs = coordinator.runs();
-        held.leaders()
+        regions.leaders()
             .forEach((id, _) -> {
               RegionInfo region = Objects.requireNonNull(image.regions().region(id));
               if (runs.stream().anyMatch(run -> run.scheduler().evicts(store, region))) {
@@ -145,45 +145,45 @@ public final class Stalls {
       return leaders;
     }
 
-    private String replicaObstacle(StoreInfo store, RegionInfo region) {
+    private String replicaStallReason(StoreInfo store, RegionInfo region) {
       Peer leader = region.leader();
       if (leader == null || image.isLost(region, leader)) {
-        return about(region, "it has no leader, and may have lost its majority");
+        return regionReason(region, "it has no leader, and may have lost its majority");
       }
       Operator running = planning.operators().operator(region.id());
       if (running != null) {
-        return waiting(region, running);
+        return waitingReason(region, running);
       }
-      if (coordinator.isPaused(planning.byRules() ? CheckerKind.RULE : CheckerKind.REPLICA)) {
-        return "the " + (planning.byRules() ? "rule" : "replica") + " checker is paused";
+      if (coordinator.isPaused(planning.usesPlacementRules() ? CheckerKind.RULE : CheckerKind.REPLICA)) {
+        return "the " + (planning.usesPlacementRules() ? "rule" : "replica") + " checker is paused";
       }
       Proposal proposal =
-          planning.byRules()
+          planning.usesPlacementRules()
               ? RuleChecker.check(planning, region)
               : ReplicaChecker.check(planning, region);
       if (proposal.blocked()) {
-        return about(region, proposal.reason());
+        return regionReason(region, proposal.reason());
       }
       if (!proposal.isEmpty()) {
-        String refusal =
-            planning.operators().refusal(image, proposal.groups().getFirst().getFirst());
-        return about(region, refusal == null ? "its operators keep failing" : refusal);
+        String rejection =
+            planning.operators().rejectionReason(image, proposal.groups().getFirst().getFirst());
+        return regionReason(region, rejection == null ? "its operators keep failing" : rejection);
       }
       if (store.isRemoving() && !planning.schedule().enableReplaceOfflineReplica()) {
         return "enable-replace-offline-replica is off";
       }
       if (!store.isRemoving()) {
         return planning.schedule().enableRemoveDownReplica()
-            ? about(region, "its leader does not report the peer as down yet")
+            ? regionReason(region, "its leader does not report the peer as down yet")
             : "enable-remove-down-replica is off";
       }
-      return about(region, "its extra peer is kept until all others are healthy");
+      return regionReason(region, "its extra peer is kept until all others are healthy");
     }
 
-    private String leaderObstacle(StoreInfo store, RegionInfo region) {
+    private String leaderStallReason(StoreInfo store, RegionInfo region) {
       Operator running = planning.operators().operator(region.id());
       if (running != null) {
-        return waiting(region, running);
+        return waitingReason(region, running);
       }
       for (SchedulerRun run : coordinator.runs()) {
         if (run.scheduler().evicts(store, region) && run.isPaused(image.nowNanos())) {
@@ -194,15 +194,15 @@ public final class Stalls {
       for (Peer voter : region.voters()) {
         StoreInfo other = image.store(voter.getStoreId());
         if (other != null && other.id() != store.id()) {
-          String unfit = StoreFilters.leaderTarget(planning, other);
+          String filterReason = StoreFilters.leaderTarget(planning, other);
           reasons.add(
               "store "
                   + other.id()
                   + " cannot lead: "
-                  + (unfit == null ? "its peer lags, is corrupt or is barred by a rule" : unfit));
+                  + (filterReason == null ? "its peer lags, is corrupt or is barred by a rule" : filterReason));
         }
       }
-      return about(
+      return regionReason(
           region, reasons.isEmpty() ? "it has no other voter" : String.join("; ", reasons));
     }
 
@@ -210,22 +210,22 @@ public final class Stalls {
      * Returns why a new store is not being filled, or null if nothing blocks it. That is possible
      * because labels or weights may give a store less than an even share.
      */
-    private @Nullable String fillingObstacle(StoreInfo store) {
+    private @Nullable String fillingStallReason(StoreInfo store) {
       SchedulerRun run = coordinator.run(BalanceRegionScheduler.NAME);
       if (run == null || run.isPaused(image.nowNanos())) {
         return BalanceRegionScheduler.NAME + (run == null ? " has been removed" : " is paused");
       }
       return planning.schedule().regionScheduleLimit() == 0
           ? "region-schedule-limit is 0"
-          : StoreFilters.peerTargetBeyondLimit(planning, store);
+          : StoreFilters.peerTargetIgnoringLimit(planning, store);
     }
   }
 
-  private static String waiting(RegionInfo region, Operator operator) {
-    return about(region, "its operator is waiting to " + operator.currentStep());
+  private static String waitingReason(RegionInfo region, Operator operator) {
+    return regionReason(region, "its operator is waiting to " + operator.currentStep());
   }
 
-  private static String about(RegionInfo region, String obstacle) {
-    return "region " + region.id() + ": " + obstacle;
+  private static String regionReason(RegionInfo region, String reason) {
+    return "region " + region.id() + ": " + reason;
   }
 }

@@ -66,14 +66,14 @@ public final class Gate {
     return cycle.tsoMetrics();
   }
 
-  private static void checkCluster(long callersClusterId, long clusterId) {
-    if (callersClusterId != clusterId) {
+  private static void checkCluster(long requestClusterId, long clusterId) {
+    if (requestClusterId != clusterId) {
       throw Status.FAILED_PRECONDITION
           .withDescription(
               "mismatch cluster id, need "
                   + Long.toUnsignedString(clusterId)
                   + " but got "
-                  + Long.toUnsignedString(callersClusterId))
+                  + Long.toUnsignedString(requestClusterId))
           .asRuntimeException();
     }
   }
@@ -91,13 +91,13 @@ public final class Gate {
    * Handles a region lookup. A follower's map may lag, so it responds to a caller that allows
    * follower reads with REGION_NOT_FOUND, which makes the caller retry on the leader.
    */
-  <R> void answerRegion(
+  <R> void handleRegionLookup(
       StreamObserver<R> out,
       RequestHeader header,
       Function<LeaderSession, R> call,
-      Function<ResponseHeader, R> refused) {
+      Function<ResponseHeader, R> errorResponse) {
     if (cycle.session() != null) {
-      answer(out, header, call, refused);
+      handle(out, header, call, errorResponse);
       return;
     }
     reply(
@@ -110,7 +110,7 @@ public final class Gate {
           }
           long clusterId = cycle.clusterId();
           checkCluster(header.getClusterId(), clusterId);
-          return refused.apply(
+          return errorResponse.apply(
               error(clusterId, ErrorType.REGION_NOT_FOUND, "region not found in this follower"));
         });
   }
@@ -137,13 +137,13 @@ public final class Gate {
   /**
    * Handles a unary call.
    *
-   * @param refused builds an error response from its header
+   * @param errorResponse builds an error response from its header
    */
-  <R> void answer(
+  <R> void handle(
       StreamObserver<R> out,
       RequestHeader header,
       Function<LeaderSession, R> call,
-      Function<ResponseHeader, R> refused) {
+      Function<ResponseHeader, R> errorResponse) {
     reply(
         out,
         () -> {
@@ -151,9 +151,9 @@ public final class Gate {
           try {
             return call.apply(session);
           } catch (ClusterException e) {
-            return refused.apply(error(session.clusterId(), e.type(), message(e)));
+            return errorResponse.apply(error(session.clusterId(), e.type(), message(e)));
           } catch (GcException e) {
-            return refused.apply(error(session.clusterId(), ErrorType.UNKNOWN, message(e)));
+            return errorResponse.apply(error(session.clusterId(), ErrorType.UNKNOWN, message(e)));
           }
         });
   }
@@ -173,8 +173,8 @@ public final class Gate {
     return switch (failure) {
       case StatusRuntimeException status -> status;
       case MetaStoreException meta -> status(meta);
-      case CancellationException ended -> notLeader();
-      case CompletionException waited when waited.getCause() instanceof RuntimeException cause ->
+      case CancellationException cancellation -> notLeader();
+      case CompletionException wrapper when wrapper.getCause() instanceof RuntimeException cause ->
           status(cause);
       case TsoException tso -> Status.UNKNOWN.withDescription(message(tso)).asRuntimeException();
       case RutileException expected ->

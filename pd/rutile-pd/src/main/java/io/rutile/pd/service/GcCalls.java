@@ -78,7 +78,7 @@ final class GcCalls {
 
   static UpdateServiceGCSafePointResponse updateService(
       LeaderSession session, UpdateServiceGCSafePointRequest request) {
-    GcStates.ServiceSafePoint answer =
+    GcStates.ServiceSafePoint result =
         session
             .gc()
             .updateService(
@@ -88,9 +88,9 @@ final class GcCalls {
                 request.getSafePoint());
     return UpdateServiceGCSafePointResponse.newBuilder()
         .setHeader(header(session))
-        .setServiceId(ByteString.copyFromUtf8(answer.serviceId()))
-        .setTTL(answer.ttlSeconds())
-        .setMinSafePoint(answer.minSafePoint())
+        .setServiceId(ByteString.copyFromUtf8(result.serviceId()))
+        .setTTL(result.ttlSeconds())
+        .setMinSafePoint(result.minSafePoint())
         .build();
   }
 
@@ -113,7 +113,7 @@ final class GcCalls {
 
   static UpdateServiceSafePointV2Response updateServiceV2(
       LeaderSession session, UpdateServiceSafePointV2Request request) {
-    GcStates.ServiceSafePoint answer =
+    GcStates.ServiceSafePoint result =
         session
             .gc()
             .updateService(
@@ -123,9 +123,9 @@ final class GcCalls {
                 request.getSafePoint());
     return UpdateServiceSafePointV2Response.newBuilder()
         .setHeader(header(session))
-        .setServiceId(ByteString.copyFromUtf8(answer.serviceId()))
-        .setTtl(answer.ttlSeconds())
-        .setMinSafePoint(answer.minSafePoint())
+        .setServiceId(ByteString.copyFromUtf8(result.serviceId()))
+        .setTtl(result.ttlSeconds())
+        .setMinSafePoint(result.minSafePoint())
         .build();
   }
 
@@ -155,9 +155,9 @@ final class GcCalls {
                 request.getTarget());
     return AdvanceTxnSafePointResponse.newBuilder()
         .setHeader(header(session))
-        .setOldTxnSafePoint(advance.old())
-        .setNewTxnSafePoint(advance.now())
-        .setBlockerDescription(advance.blocker())
+        .setOldTxnSafePoint(advance.oldSafePoint())
+        .setNewTxnSafePoint(advance.newSafePoint())
+        .setBlockerDescription(advance.description())
         .build();
   }
 
@@ -171,8 +171,8 @@ final class GcCalls {
                 request.getTarget());
     return AdvanceGCSafePointResponse.newBuilder()
         .setHeader(header(session))
-        .setOldGcSafePoint(advance.old())
-        .setNewGcSafePoint(advance.now())
+        .setOldGcSafePoint(advance.oldSafePoint())
+        .setNewGcSafePoint(advance.newSafePoint())
         .build();
   }
 
@@ -209,7 +209,7 @@ final class GcCalls {
 
   static DeleteGCBarrierResponse deleteBarrier(
       LeaderSession session, DeleteGCBarrierRequest request) {
-    GcBarrier held =
+    GcBarrier deleted =
         session
             .gc()
             .deleteBarrier(
@@ -217,8 +217,8 @@ final class GcCalls {
                 request.getBarrierId());
     DeleteGCBarrierResponse.Builder response =
         DeleteGCBarrierResponse.newBuilder().setHeader(header(session));
-    if (held != null) {
-      response.setDeletedBarrierInfo(info(session.gc(), held));
+    if (deleted != null) {
+      response.setDeletedBarrierInfo(info(session.gc(), deleted));
     }
     return response.build();
   }
@@ -238,17 +238,17 @@ final class GcCalls {
 
   static DeleteGlobalGCBarrierResponse deleteGlobal(
       LeaderSession session, DeleteGlobalGCBarrierRequest request) {
-    @Nullable GcBarrier held = session.gc().deleteGlobalBarrier(request.getBarrierId());
+    @Nullable GcBarrier deleted = session.gc().deleteGlobalBarrier(request.getBarrierId());
     DeleteGlobalGCBarrierResponse.Builder response =
         DeleteGlobalGCBarrierResponse.newBuilder().setHeader(header(session));
-    if (held != null) {
-      response.setDeletedBarrierInfo(globalInfo(session.gc(), held));
+    if (deleted != null) {
+      response.setDeletedBarrierInfo(globalInfo(session.gc(), deleted));
     }
     return response.build();
   }
 
   private static GCState describe(GcStates gc, GcStates.State state, boolean withoutBarriers) {
-    GCState.Builder described =
+    GCState.Builder builder =
         GCState.newBuilder()
             .setKeyspaceScope(
                 KeyspaceScope.newBuilder().setKeyspaceId((int) state.scope().keyspaceId()))
@@ -258,11 +258,11 @@ final class GcCalls {
     if (!withoutBarriers) {
       for (GcBarrier barrier : state.barriers()) {
         if (!barrier.id().equals(GcStates.GC_WORKER)) {
-          described.addGcBarriers(info(gc, barrier));
+          builder.addGcBarriers(info(gc, barrier));
         }
       }
     }
-    return described.build();
+    return builder.build();
   }
 
   static GetGCStateResponse state(LeaderSession session, GetGCStateRequest request) {

@@ -53,7 +53,7 @@ public final class HandlerQuota implements ServerInterceptor {
    * Declares a service's client streams as bidirectional. That is the same on the wire, and makes
    * the server reserve quota for their messages before it decodes them.
    */
-  public static ServerServiceDefinition measuringUploads(ServerServiceDefinition service) {
+  public static ServerServiceDefinition withUploadAccounting(ServerServiceDefinition service) {
     return ServiceMethods.replace(
         service,
         service.getMethods().stream()

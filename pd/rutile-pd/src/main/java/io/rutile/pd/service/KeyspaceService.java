@@ -55,7 +55,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
       StreamObserver<LoadKeyspaceResponse> out,
       RequestHeader caller,
       Function<LeaderSession, KeyspaceMeta> call) {
-    gate.answer(
+    gate.handle(
         out,
         caller,
         session -> {
@@ -72,7 +72,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   public void getAllKeyspaces(
       GetAllKeyspacesRequest request, StreamObserver<GetAllKeyspacesResponse> out) {
     Scans.run(() ->
-        gate.answer(
+        gate.handle(
             out,
             request.getHeader(),
             session -> {
@@ -91,7 +91,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   @Override
   public void updateKeyspaceState(
       UpdateKeyspaceStateRequest request, StreamObserver<UpdateKeyspaceStateResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> {

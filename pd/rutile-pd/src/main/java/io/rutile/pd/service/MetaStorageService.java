@@ -73,8 +73,8 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
     return found.stream().map(MetaStorageService::pair).toList();
   }
 
-  private <R> void answer(
-      StreamObserver<R> out, Function<LeaderSession, R> call, Function<ResponseHeader, R> refused) {
+  private <R> void handle(
+      StreamObserver<R> out, Function<LeaderSession, R> call, Function<ResponseHeader, R> errorResponse) {
     Gate.reply(
         out,
         () -> {
@@ -83,7 +83,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
             return call.apply(session);
           } catch (MetaStoreException e) {
             if (e.kind() == MetaStoreException.Kind.COMPACTED) {
-              return refused.apply(compacted(session, String.valueOf(e.getMessage())));
+              return errorResponse.apply(compacted(session, String.valueOf(e.getMessage())));
             }
             throw e;
           }
@@ -102,7 +102,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
   }
 
   private void read(GetRequest request, StreamObserver<GetResponse> out) {
-    answer(
+    handle(
         out,
         session -> {
           MetaStore store = session.meta().store();
@@ -126,7 +126,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
 
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> out) {
-    answer(
+    handle(
         out,
         session -> {
           RequestOp.Builder op = RequestOp.newBuilder();
@@ -135,11 +135,11 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
               .setValue(request.getValue())
               .setLease(request.getLease())
               .setPrevKv(request.getPrevKv());
-          TxnResponse done = commit(session, op);
+          TxnResponse txnResponse = commit(session, op);
           PutResponse.Builder response =
-              PutResponse.newBuilder().setHeader(header(session, done.getHeader().getRevision()));
-          if (done.getResponses(0).getResponsePut().hasPrevKv()) {
-            response.setPrevKv(pair(done.getResponses(0).getResponsePut().getPrevKv()));
+              PutResponse.newBuilder().setHeader(header(session, txnResponse.getHeader().getRevision()));
+          if (txnResponse.getResponses(0).getResponsePut().hasPrevKv()) {
+            response.setPrevKv(pair(txnResponse.getResponses(0).getResponsePut().getPrevKv()));
           }
           return response.build();
         },
@@ -148,7 +148,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
 
   @Override
   public void delete(DeleteRequest request, StreamObserver<DeleteResponse> out) {
-    answer(
+    handle(
         out,
         session -> {
           RequestOp.Builder op = RequestOp.newBuilder();
@@ -156,10 +156,10 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
               .setKey(request.getKey())
               .setRangeEnd(request.getRangeEnd())
               .setPrevKv(request.getPrevKv());
-          TxnResponse done = commit(session, op);
-          DeleteRangeResponse deleted = done.getResponses(0).getResponseDeleteRange();
+          TxnResponse txnResponse = commit(session, op);
+          DeleteRangeResponse deleted = txnResponse.getResponses(0).getResponseDeleteRange();
           return DeleteResponse.newBuilder()
-              .setHeader(header(session, done.getHeader().getRevision()))
+              .setHeader(header(session, txnResponse.getHeader().getRevision()))
               .setDeleted(deleted.getDeleted())
               .addAllPrevKvs(pairs(deleted.getPrevKvsList()))
               .build();

@@ -48,7 +48,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void getGCSafePoint(
       GetGCSafePointRequest request, StreamObserver<GetGCSafePointResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         GcCalls::get,
@@ -58,7 +58,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void updateGCSafePoint(
       UpdateGCSafePointRequest request, StreamObserver<UpdateGCSafePointResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.update(session, request),
@@ -69,7 +69,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   public void updateServiceGCSafePoint(
       UpdateServiceGCSafePointRequest request,
       StreamObserver<UpdateServiceGCSafePointResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.updateService(session, request),
@@ -79,7 +79,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void getGCSafePointV2(
       GetGCSafePointV2Request request, StreamObserver<GetGCSafePointV2Response> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.getV2(session, request),
@@ -89,7 +89,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void updateGCSafePointV2(
       UpdateGCSafePointV2Request request, StreamObserver<UpdateGCSafePointV2Response> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.updateV2(session, request),
@@ -100,7 +100,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   public void updateServiceSafePointV2(
       UpdateServiceSafePointV2Request request,
       StreamObserver<UpdateServiceSafePointV2Response> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.updateServiceV2(session, request),
@@ -111,7 +111,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   public void getAllGCSafePointV2(
       GetAllGCSafePointV2Request request, StreamObserver<GetAllGCSafePointV2Response> out) {
     Scans.run(() ->
-        gate.answer(
+        gate.handle(
             out,
             request.getHeader(),
             GcCalls::allV2,
@@ -121,7 +121,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void advanceGCSafePoint(
       AdvanceGCSafePointRequest request, StreamObserver<AdvanceGCSafePointResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.advanceGc(session, request),
@@ -131,7 +131,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void advanceTxnSafePoint(
       AdvanceTxnSafePointRequest request, StreamObserver<AdvanceTxnSafePointResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.advanceTxn(session, request),
@@ -140,7 +140,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
 
   @Override
   public void setGCBarrier(SetGCBarrierRequest request, StreamObserver<SetGCBarrierResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.setBarrier(session, request),
@@ -150,7 +150,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void deleteGCBarrier(
       DeleteGCBarrierRequest request, StreamObserver<DeleteGCBarrierResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.deleteBarrier(session, request),
@@ -160,7 +160,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void setGlobalGCBarrier(
       SetGlobalGCBarrierRequest request, StreamObserver<SetGlobalGCBarrierResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.setGlobal(session, request),
@@ -170,7 +170,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void deleteGlobalGCBarrier(
       DeleteGlobalGCBarrierRequest request, StreamObserver<DeleteGlobalGCBarrierResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.deleteGlobal(session, request),
@@ -179,7 +179,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
 
   @Override
   public void getGCState(GetGCStateRequest request, StreamObserver<GetGCStateResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> GcCalls.state(session, request),
@@ -190,7 +190,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   public void getAllKeyspacesGCStates(
       GetAllKeyspacesGCStatesRequest request, StreamObserver<GetAllKeyspacesGCStatesResponse> out) {
     Scans.run(() ->
-        gate.answer(
+        gate.handle(
             out,
             request.getHeader(),
             session -> GcCalls.allStates(session, request),

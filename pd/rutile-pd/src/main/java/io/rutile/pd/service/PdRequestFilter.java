@@ -69,11 +69,11 @@ public final class PdRequestFilter implements RequestFilter {
     }
     for (long id : ScheduleCalls.regionsOf(scatter)) {
       RegionInfo region = session.cluster().image().regions().region(id);
-      boolean foreign =
+      boolean denied =
           region == null
               ? tenant.privileges().writable().ranges().isEmpty()
               : tenant.privileges().writable().within(userKeys(region)).isEmpty();
-      if (foreign) {
+      if (denied) {
         throw tenant.deny("scatter region " + id);
       }
     }

@@ -139,7 +139,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void getMinTS(GetMinTSRequest request, StreamObserver<GetMinTSResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session ->
@@ -157,7 +157,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void bootstrap(BootstrapRequest request, StreamObserver<BootstrapResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> {
@@ -173,7 +173,7 @@ public final class PdService extends PdGcService {
   @Override
   public void isBootstrapped(
       IsBootstrappedRequest request, StreamObserver<IsBootstrappedResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session ->
@@ -186,7 +186,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void allocID(AllocIDRequest request, StreamObserver<AllocIDResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> {
@@ -216,7 +216,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void getStore(GetStoreRequest request, StreamObserver<GetStoreResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> StoreCalls.get(session, request),
@@ -225,7 +225,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void putStore(PutStoreRequest request, StreamObserver<PutStoreResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> StoreCalls.put(session, request),
@@ -234,7 +234,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void getAllStores(GetAllStoresRequest request, StreamObserver<GetAllStoresResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> StoreCalls.all(session, request),
@@ -244,7 +244,7 @@ public final class PdService extends PdGcService {
   @Override
   public void storeHeartbeat(
       StoreHeartbeatRequest request, StreamObserver<StoreHeartbeatResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> StoreCalls.heartbeat(session, request),
@@ -276,7 +276,7 @@ public final class PdService extends PdGcService {
       StreamObserver<GetRegionResponse> out,
       RequestHeader caller,
       Function<LeaderSession, GetRegionResponse> call) {
-    gate.answerRegion(
+    gate.handleRegionLookup(
         out, caller, call, header -> GetRegionResponse.newBuilder().setHeader(header).build());
   }
 
@@ -285,7 +285,7 @@ public final class PdService extends PdGcService {
     Scans.runIf(
         RegionScan.isLarge(request.getLimit()),
         () ->
-            gate.answerRegion(
+            gate.handleRegionLookup(
                 out,
                 request.getHeader(),
                 session -> RegionCalls.scan(session, request),
@@ -298,7 +298,7 @@ public final class PdService extends PdGcService {
     Scans.runIf(
         RegionScan.isLarge(request.getLimit()),
         () ->
-            gate.answerRegion(
+            gate.handleRegionLookup(
                 out,
                 request.getHeader(),
                 session -> RegionCalls.batchScan(session, request),
@@ -307,10 +307,10 @@ public final class PdService extends PdGcService {
 
   @Override
   public StreamObserver<QueryRegionRequest> queryRegion(StreamObserver<QueryRegionResponse> out) {
-    return new EachCall<>(out, this::answerQuery, Gate::status);
+    return new EachCall<>(out, this::handleQuery, Gate::status);
   }
 
-  private QueryRegionResponse answerQuery(QueryRegionRequest request) {
+  private QueryRegionResponse handleQuery(QueryRegionRequest request) {
     LeaderSession session = gate.session(request.getHeader());
     try {
       return RegionCalls.query(session, request);
@@ -328,7 +328,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void askSplit(AskSplitRequest request, StreamObserver<AskSplitResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> SplitCalls.ask(session, request),
@@ -337,7 +337,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void reportSplit(ReportSplitRequest request, StreamObserver<ReportSplitResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> SplitCalls.report(session, request),
@@ -347,7 +347,7 @@ public final class PdService extends PdGcService {
   @Override
   public void askBatchSplit(
       AskBatchSplitRequest request, StreamObserver<AskBatchSplitResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> SplitCalls.askBatch(session, request),
@@ -357,7 +357,7 @@ public final class PdService extends PdGcService {
   @Override
   public void reportBatchSplit(
       ReportBatchSplitRequest request, StreamObserver<ReportBatchSplitResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> SplitCalls.reportBatch(session, request),
@@ -367,13 +367,13 @@ public final class PdService extends PdGcService {
   @Override
   public void getClusterConfig(
       GetClusterConfigRequest request, StreamObserver<GetClusterConfigResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session ->
             GetClusterConfigResponse.newBuilder()
                 .setHeader(header(session))
-                .setCluster(session.cluster().description())
+                .setCluster(session.cluster().metadata())
                 .build(),
         header -> GetClusterConfigResponse.newBuilder().setHeader(header).build());
   }
@@ -381,14 +381,14 @@ public final class PdService extends PdGcService {
   @Override
   public void putClusterConfig(
       PutClusterConfigRequest request, StreamObserver<PutClusterConfigResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> {
           if (request.getCluster().getId() != session.clusterId()) {
             throw ClusterException.unknown("invalid cluster id in the cluster config");
           }
-          session.cluster().describe(request.getCluster());
+          session.cluster().putMetadata(request.getCluster());
           return PutClusterConfigResponse.newBuilder().setHeader(header(session)).build();
         },
         header -> PutClusterConfigResponse.newBuilder().setHeader(header).build());
@@ -409,7 +409,7 @@ public final class PdService extends PdGcService {
   @Override
   public void reportMinResolvedTS(
       ReportMinResolvedTsRequest request, StreamObserver<ReportMinResolvedTsResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> {
@@ -427,7 +427,7 @@ public final class PdService extends PdGcService {
   @Override
   public void setExternalTimestamp(
       SetExternalTimestampRequest request, StreamObserver<SetExternalTimestampResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> {
@@ -440,7 +440,7 @@ public final class PdService extends PdGcService {
   @Override
   public void getExternalTimestamp(
       GetExternalTimestampRequest request, StreamObserver<GetExternalTimestampResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session ->
@@ -488,7 +488,7 @@ public final class PdService extends PdGcService {
   @Override
   public void scatterRegion(
       ScatterRegionRequest request, StreamObserver<ScatterRegionResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> ScheduleCalls.scatter(session, request),
@@ -497,7 +497,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void splitRegions(SplitRegionsRequest request, StreamObserver<SplitRegionsResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> ScheduleCalls.split(session, request),
@@ -507,7 +507,7 @@ public final class PdService extends PdGcService {
   @Override
   public void splitAndScatterRegions(
       SplitAndScatterRegionsRequest request, StreamObserver<SplitAndScatterRegionsResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> ScheduleCalls.splitAndScatter(session, request),
@@ -516,7 +516,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void getOperator(GetOperatorRequest request, StreamObserver<GetOperatorResponse> out) {
-    gate.answer(
+    gate.handle(
         out,
         request.getHeader(),
         session -> ScheduleCalls.operator(session, request),

@@ -95,7 +95,7 @@ final class RegionCalls {
   }
 
   private static Region describe(RegionInfo region, boolean needBuckets) {
-    Region.Builder described =
+    Region.Builder builder =
         Region.newBuilder()
             .setRegion(region.meta())
             .setLeader(region.leaderHint())
@@ -103,9 +103,9 @@ final class RegionCalls {
             .addAllPendingPeers(region.pendingPeers());
     Buckets buckets = region.flow().buckets();
     if (needBuckets && buckets != null) {
-      described.setBuckets(buckets);
+      builder.setBuckets(buckets);
     }
-    return described.build();
+    return builder.build();
   }
 
   static BatchScanRegionsResponse batchScan(
@@ -115,7 +115,7 @@ final class RegionCalls {
         RegionScan.run(() -> regions(session), request.getRangesList(), request.getLimit());
     RegionScan.Hole hole = scan.hole();
     if (request.getContainAllKeyRange() && hole != null) {
-      throw gap(hole.range(), hole.start());
+      throw holeError(hole.range(), hole.start());
     }
     BatchScanRegionsResponse.Builder response =
         BatchScanRegionsResponse.newBuilder().setHeader(header(session));
@@ -144,12 +144,12 @@ final class RegionCalls {
     return ByteString.unsignedLexicographicalComparator().compare(a, b);
   }
 
-  private static ClusterException gap(KeyRange range, byte[] at) {
+  private static ClusterException holeError(KeyRange range, byte[] holeStart) {
     return new ClusterException(
         ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE,
         Texts.format(
             "found a hole region after %s in the range [%s, %s)",
-            Bytes.hex(at),
+            Bytes.hex(holeStart),
             Bytes.hex(range.getStartKey().toByteArray()),
             Bytes.hex(range.getEndKey().toByteArray())));
   }
@@ -193,7 +193,7 @@ final class RegionCalls {
   }
 
   private static RegionResponse respond(RegionInfo region, boolean needBuckets) {
-    RegionResponse.Builder described =
+    RegionResponse.Builder builder =
         RegionResponse.newBuilder()
             .setRegion(region.meta())
             .setLeader(region.leaderHint())
@@ -201,8 +201,8 @@ final class RegionCalls {
             .addAllPendingPeers(region.pendingPeers());
     Buckets buckets = region.flow().buckets();
     if (needBuckets && buckets != null) {
-      described.setBuckets(buckets);
+      builder.setBuckets(buckets);
     }
-    return described.build();
+    return builder.build();
   }
 }

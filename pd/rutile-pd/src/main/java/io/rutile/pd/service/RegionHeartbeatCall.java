@@ -28,11 +28,11 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
   private static final int WINDOW = 16;
 
   /** Requesting more heartbeats wakes the event loop, so it is done in batches of this size. */
-  private static final int REFILL = WINDOW / 2;
+  private static final int REQUEST_BATCH = WINDOW / 2;
 
   private final Gate gate;
   private final ServerCallStreamObserver<RegionHeartbeatResponse> out;
-  private @Nullable HeartbeatStreams bound;
+  private @Nullable HeartbeatStreams boundStreams;
   private boolean ended;
   private final AtomicLong handled = new AtomicLong();
 
@@ -79,7 +79,7 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
       onHandled();
       return;
     }
-    bound = cluster.streams();
+    boundStreams = cluster.streams();
     cluster.streams().bind(storeId, this);
     cluster
         .loop()
@@ -89,8 +89,8 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
   }
 
   private void onHandled() {
-    if (handled.incrementAndGet() % REFILL == 0) {
-      out.request(REFILL);
+    if (handled.incrementAndGet() % REQUEST_BATCH == 0) {
+      out.request(REQUEST_BATCH);
     }
   }
 
@@ -111,18 +111,18 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
   }
 
   private void unbind() {
-    HeartbeatStreams streams = bound;
+    HeartbeatStreams streams = boundStreams;
     if (streams != null) {
       streams.unbind(this);
     }
   }
 
   @Override
-  public synchronized boolean offer(RegionHeartbeatResponse order) {
+  public synchronized boolean offer(RegionHeartbeatResponse command) {
     if (ended || out.isCancelled() || !out.isReady()) {
       return false;
     }
-    out.onNext(order);
+    out.onNext(command);
     return true;
   }
 

@@ -23,10 +23,10 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
   /**
    * The largest limit of a small scan. Clients fill their region caches in batches well below it.
    */
-  private static final int SMALL_LIMIT_MAX = 1024;
+  private static final int MAX_SMALL_LIMIT = 1024;
 
   static boolean isLarge(int limit) {
-    return limit <= 0 || limit > SMALL_LIMIT_MAX;
+    return limit <= 0 || limit > MAX_SMALL_LIMIT;
   }
 
   /** A gap in the region map that begins at {@code start}, within a requested range. */
@@ -64,10 +64,10 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
       byte[] start = range.getStartKey().toByteArray();
       byte[] end = range.getEndKey().toByteArray();
       boolean continued = !found.isEmpty() && found.getLast().contains(start);
-      int wanted = limit - found.size() + (continued ? 1 : 0);
-      List<RegionInfo> regions = image.tree().scan(start, end, wanted);
+      int scanLimit = limit - found.size() + (continued ? 1 : 0);
+      List<RegionInfo> regions = image.tree().scan(start, end, scanLimit);
       found.addAll(continued && !regions.isEmpty() ? regions.subList(1, regions.size()) : regions);
-      byte[] missing = firstHole(regions, start, end, regions.size() == wanted);
+      byte[] missing = firstHole(regions, start, end, regions.size() == scanLimit);
       if (hole == null && missing != null) {
         hole = new Hole(range, missing);
       }
@@ -81,16 +81,16 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
    */
   private static byte @Nullable [] firstHole(
       List<RegionInfo> regions, byte[] start, byte[] end, boolean limited) {
-    byte[] reached = start;
+    byte[] coveredEnd = start;
     for (RegionInfo region : regions) {
-      if (Bytes.compare(region.startKey(), reached) > 0) {
-        return reached;
+      if (Bytes.compare(region.startKey(), coveredEnd) > 0) {
+        return coveredEnd;
       }
-      reached = region.endKey();
+      coveredEnd = region.endKey();
     }
     boolean atEnd =
         !regions.isEmpty()
-            && (reached.length == 0 || (end.length > 0 && Bytes.compare(reached, end) >= 0));
-    return atEnd || limited ? null : reached;
+            && (coveredEnd.length == 0 || (end.length > 0 && Bytes.compare(coveredEnd, end) >= 0));
+    return atEnd || limited ? null : coveredEnd;
   }
 }

@@ -59,7 +59,7 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
       byMember.put(memberId, this);
       RegionFeed feed = new RegionFeed();
       while (!out.isCancelled() && !closed) {
-        checkStillWanted(session, memberId);
+        checkStreamIsCurrent(session, memberId);
         SyncRegionResponse page =
             session.isBootstrapped() && out.isReady()
                 ? feed.next(session.cluster().image().regions())
@@ -80,7 +80,7 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
     }
   }
 
-  private void checkStillWanted(LeaderSession session, long memberId) {
+  private void checkStreamIsCurrent(LeaderSession session, long memberId) {
     if (gate.leader() != session) {
       throw Gate.notLeader();
     }

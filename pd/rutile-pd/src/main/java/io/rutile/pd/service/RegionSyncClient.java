@@ -72,7 +72,7 @@ public final class RegionSyncClient implements AutoCloseable {
           attempt = context; // Set before reading the leader, to miss no change.
           Member leader = members.leader();
           if (running && leader != null && leader.getMemberId() != members.selfId()) {
-            context.run(() -> follow(leader));
+            context.run(() -> syncFrom(leader));
           }
         }
         if (leaderChanged.tryAcquire(retryMillis, TimeUnit.MILLISECONDS)) {
@@ -92,7 +92,7 @@ public final class RegionSyncClient implements AutoCloseable {
     failureLogged = false;
   }
 
-  private void follow(Member leader) {
+  private void syncFrom(Member leader) {
     SyncRegionRequest request =
         SyncRegionRequest.newBuilder()
             .setMember(

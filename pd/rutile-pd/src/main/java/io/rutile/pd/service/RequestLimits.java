@@ -14,29 +14,29 @@ public final class RequestLimits {
   /**
    * The maximum size of one gRPC message. Once parsed, it can take several times as much memory.
    */
-  public static final int MESSAGE_BYTES = (int) Math.min(QUOTA_BYTES / 8, Integer.MAX_VALUE);
+  public static final int MAX_MESSAGE_BYTES = (int) Math.min(QUOTA_BYTES / 8, Integer.MAX_VALUE);
 
   /**
    * The maximum number of keys, IDs or ranges in one batch. Each takes a few hundred bytes to
    * handle.
    */
-  private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
+  private static final long MAX_BATCH_ITEMS = QUOTA_BYTES / 1024;
 
   /**
    * Allows one connection per 128 KiB of heap. The open file limit alone is not enough, because a
    * container often allows a million.
    */
-  public static final int CONNECTIONS = (int) (QUOTA_BYTES / (32 << 10));
+  public static final int MAX_CONNECTIONS = (int) (QUOTA_BYTES / (32 << 10));
 
   /** Allows four connections for each member of the largest cluster. */
-  public static final int PEER_CONNECTIONS = 256;
+  public static final int MAX_PEER_CONNECTIONS = 256;
 
   /**
    * The bytes read from one connection at a time: about 50 region heartbeats. After a failover
    * every store sends a full window of heartbeats, on the event loops that also serve lookups and
    * timestamps.
    */
-  public static final int READ_BYTES = 8 << 10;
+  public static final int MAX_READ_BYTES = 8 << 10;
 
   /** The flow-control window, which a paused stream fills with requests. */
   private static final int WINDOW_BYTES = 256 << 10;
@@ -46,7 +46,7 @@ public final class RequestLimits {
    * all calls over one connection, so with a lower limit new calls would wait behind idle streams
    * forever.
    */
-  private static final int STREAMS_PER_CONNECTION = 4 * CONNECTIONS;
+  private static final int MAX_STREAMS_PER_CONNECTION = 4 * MAX_CONNECTIONS;
 
   private RequestLimits() {}
 
@@ -57,18 +57,18 @@ public final class RequestLimits {
             "server.grpc-stream-initial-window-size",
             WINDOW_BYTES,
             "server.grpc-concurrent-stream",
-            STREAMS_PER_CONNECTION));
+            MAX_STREAMS_PER_CONNECTION));
   }
 
   /**
    * @throws ClusterException when the batch is too large
    */
   static void checkBatch(String items, long count) {
-    if (count > BATCH_ITEMS) {
+    if (count > MAX_BATCH_ITEMS) {
       throw ClusterException.unknown(
           Texts.format(
               "too many %s in one request: %d, the limit is %d; send smaller batches or increase PD's heap",
-              items, count, BATCH_ITEMS));
+              items, count, MAX_BATCH_ITEMS));
     }
   }
 

@@ -28,7 +28,7 @@ import java.util.List;
 
 /** The service {@code resource_manager.ResourceManager}. Only the leader serves it. */
 public final class ResourceManagerService extends ResourceManagerGrpc.ResourceManagerImplBase {
-  private static final String DONE = "Success!";
+  private static final String SUCCESS = "Success!";
 
   private final Gate gate;
 
@@ -100,7 +100,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
               .add(
                   keyspace(request.getGroup().hasKeyspaceId(), request.getGroup().getKeyspaceId()),
                   request.getGroup());
-          return PutResourceGroupResponse.newBuilder().setBody(DONE).build();
+          return PutResourceGroupResponse.newBuilder().setBody(SUCCESS).build();
         });
   }
 
@@ -114,7 +114,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
               .modify(
                   keyspace(request.getGroup().hasKeyspaceId(), request.getGroup().getKeyspaceId()),
                   request.getGroup());
-          return PutResourceGroupResponse.newBuilder().setBody(DONE).build();
+          return PutResourceGroupResponse.newBuilder().setBody(SUCCESS).build();
         });
   }
 
@@ -128,7 +128,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
               .delete(
                   keyspace(request.hasKeyspaceId(), request.getKeyspaceId()),
                   request.getResourceGroupName());
-          return DeleteResourceGroupResponse.newBuilder().setBody(DONE).build();
+          return DeleteResourceGroupResponse.newBuilder().setBody(SUCCESS).build();
         });
   }
 
@@ -145,20 +145,20 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
   private TokenBucketsResponse acquire(TokenBucketsRequest request) {
     LeaderSession session = gate.leader();
     TokenBucketsResponse.Builder response = TokenBucketsResponse.newBuilder();
-    for (TokenBucketRequest each : request.getRequestsList()) {
+    for (TokenBucketRequest bucketRequest : request.getRequestsList()) {
       List<GrantedRUTokenBucket> granted =
           session
               .resourceGroups()
               .acquire(
-                  keyspace(each.hasKeyspaceId(), each.getKeyspaceId()),
-                  each,
+                  keyspace(bucketRequest.hasKeyspaceId(), bucketRequest.getKeyspaceId()),
+                  bucketRequest,
                   request.getClientUniqueId(),
                   request.getTargetRequestPeriodMs());
       if (granted != null) {
         response.addResponses(
             TokenBucketResponse.newBuilder()
-                .setResourceGroupName(each.getResourceGroupName())
-                .setKeyspaceId(each.getKeyspaceId())
+                .setResourceGroupName(bucketRequest.getResourceGroupName())
+                .setKeyspaceId(bucketRequest.getKeyspaceId())
                 .addAllGrantedRUTokens(granted));
       }
     }

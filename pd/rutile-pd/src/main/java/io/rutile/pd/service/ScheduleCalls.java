@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.pd.cluster.Cluster;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.RegionSplitter;
-import io.rutile.pd.cluster.ScatterRounds;
+import io.rutile.pd.cluster.BatchScatterer;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.scatter.RegionScatterer;
@@ -34,18 +34,18 @@ final class ScheduleCalls {
   static ScatterRegionResponse scatter(LeaderSession session, ScatterRegionRequest request) {
     RequestLimits.checkBatch("regions", request.getRegionsIdCount());
     List<Long> regions = regionsOf(request);
-    ScatterRounds.Outcome outcome =
+    BatchScatterer.Outcome outcome =
         session
             .cluster()
-            .scattering()
+            .scatterer()
             .scatter(
                 regions, request.getGroup(), request.getRetryLimit(), request.getSkipStoreLimit());
     if (regions.size() == 1 && !outcome.failures().isEmpty()) {
       // client-go sends one region per request and retries only after an error. Returning an error
       // for a permanent failure would make CREATE TABLE wait until its backoff is exhausted.
-      String refusal = outcome.failures().values().iterator().next();
-      if (request.getRegionsIdCount() == 0 || RegionScatterer.isTransient(refusal)) {
-        throw ClusterException.unknown(refusal);
+      String reason = outcome.failures().values().iterator().next();
+      if (request.getRegionsIdCount() == 0 || RegionScatterer.isTransient(reason)) {
+        throw ClusterException.unknown(reason);
       }
     }
     return ScatterRegionResponse.newBuilder()
@@ -58,11 +58,11 @@ final class ScheduleCalls {
   static List<Long> regionsOf(ScatterRegionRequest request) {
     return request.getRegionsIdCount() > 0
         ? request.getRegionsIdList()
-        : List.of(oldRegionId(request));
+        : List.of(legacyRegionId(request));
   }
 
   @SuppressWarnings("deprecation") // older clients name one region this way
-  private static long oldRegionId(ScatterRegionRequest request) {
+  private static long legacyRegionId(ScatterRegionRequest request) {
     return request.getRegionId() == 0 ? request.getRegion().getId() : request.getRegionId();
   }
 
@@ -80,10 +80,10 @@ final class ScheduleCalls {
       LeaderSession session, SplitAndScatterRegionsRequest request) {
     RegionSplitter.Outcome split =
         split(session, request.getSplitKeysList(), request.getRetryLimit());
-    ScatterRounds.Outcome scattered =
+    BatchScatterer.Outcome scattered =
         session
             .cluster()
-            .scattering()
+            .scatterer()
             .scatter(split.regionIds(), request.getGroup(), request.getRetryLimit(), false);
     return SplitAndScatterRegionsResponse.newBuilder()
         .setHeader(header(session))

@@ -47,7 +47,7 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
       for (Member member : members.members()) {
         String url = member.getClientUrlsCount() == 0 ? "" : member.getClientUrls(0);
         reports.add(
-            ask(
+            query(
                 channels,
                 "PD member " + member.getName(),
                 new ServerTarget(session.clusterId(), 0, url)));
@@ -56,7 +56,7 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
         for (StoreInfo store : session.cluster().image().storeList()) {
           if (!store.isRemoved()) {
             reports.add(
-                ask(
+                query(
                     channels,
                     "store " + store.id(),
                     new ServerTarget(session.clusterId(), store.id(), store.meta().getAddress())));
@@ -67,16 +67,16 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
     }
   }
 
-  private static CompletableFuture<ServerReport> ask(
+  private static CompletableFuture<ServerReport> query(
       ChannelPool channels, String server, ServerTarget target) {
-    Answer answer = new Answer(server, new CompletableFuture<>());
+    ReportObserver observer = new ReportObserver(server, new CompletableFuture<>());
     EnforcerGrpc.newStub(channels.channel(target))
         .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .describe(DescribeRequest.getDefaultInstance(), answer);
-    return answer.report;
+        .describe(DescribeRequest.getDefaultInstance(), observer);
+    return observer.report;
   }
 
-  private record Answer(String server, CompletableFuture<ServerReport> report)
+  private record ReportObserver(String server, CompletableFuture<ServerReport> report)
       implements StreamObserver<DescribeResponse> {
     @Override
     public void onNext(DescribeResponse response) {

@@ -10,13 +10,13 @@ import java.util.function.Supplier;
 final class SinkCall<Q, R> implements StreamObserver<Q> {
   private final StreamObserver<R> out;
   private final Consumer<Q> call;
-  private final Supplier<R> last;
+  private final Supplier<R> response;
   private boolean ended;
 
-  SinkCall(StreamObserver<R> out, Consumer<Q> call, Supplier<R> last) {
+  SinkCall(StreamObserver<R> out, Consumer<Q> call, Supplier<R> response) {
     this.out = out;
     this.call = call;
-    this.last = last;
+    this.response = response;
   }
 
   @Override
@@ -41,7 +41,7 @@ final class SinkCall<Q, R> implements StreamObserver<Q> {
   public void onCompleted() {
     if (!ended) {
       ended = true;
-      out.onNext(last.get());
+      out.onNext(response.get());
       out.onCompleted();
     }
   }

@@ -37,7 +37,7 @@ public final class SplitCalls {
     if (schedule.haltScheduling()) {
       throw ClusterException.unknown("scheduling is halted");
     }
-    if (session.cluster().recovery().refusesSplits()) {
+    if (session.cluster().recovery().rejectsSplits()) {
       throw ClusterException.unknown("unsafe recovery is running");
     }
     if (session.cluster().replicationMode().isSplitPaused()) {
@@ -83,10 +83,10 @@ public final class SplitCalls {
     AskBatchSplitResponse.Builder response =
         AskBatchSplitResponse.newBuilder().setHeader(header(session));
     // One allocation, so that no partial response is held while IDs are reserved.
-    int each = request.getRegion().getPeersCount() + 1;
+    int idsPerRegion = request.getRegion().getPeersCount() + 1;
     long first = splits == 0 ? 0 : allocate(session, request.getRegion(), splits);
     for (long i = 0; i < splits; i++) {
-      response.addIds(ids(first + i * each, request.getRegion()));
+      response.addIds(ids(first + i * idsPerRegion, request.getRegion()));
     }
     return response.build();
   }
@@ -97,11 +97,11 @@ public final class SplitCalls {
    */
   private static long allocate(LeaderSession session, Region region, long splits) {
     session.ids().observe(region);
-    long each = region.getPeersCount() + 1L;
-    long first = session.ids().allocate(splits * each) - splits * each + 1;
+    long idsPerRegion = region.getPeersCount() + 1L;
+    long first = session.ids().allocate(splits * idsPerRegion) - splits * idsPerRegion + 1;
     session
         .cluster()
-        .noteSplit(region.getId(), LongStream.range(0, splits).map(i -> first + i * each));
+        .recordSplit(region.getId(), LongStream.range(0, splits).map(i -> first + i * idsPerRegion));
     return first;
   }
 

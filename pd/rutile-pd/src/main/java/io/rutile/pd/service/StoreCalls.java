@@ -64,7 +64,7 @@ public final class StoreCalls {
     StoreInfo store =
         request.hasStoreReport()
             ? cluster.reportingStore(request.getStats().getStoreId())
-            : cluster.heartbeat(request.getStats());
+            : cluster.handleStoreHeartbeat(request.getStats());
     if (request.hasDrAutosyncStatus()) {
       cluster.replicationMode().onStoreStatus(store.id(), request.getDrAutosyncStatus());
     }

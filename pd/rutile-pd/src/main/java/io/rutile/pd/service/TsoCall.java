@@ -47,8 +47,8 @@ final class TsoCall implements StreamObserver<TsoRequest> {
 
   @Override
   public void onNext(TsoRequest request) {
-    if (!ended && !answer(request, false)) {
-      waiting = CompletableFuture.runAsync(() -> answer(request, true), Thread::startVirtualThread);
+    if (!ended && !tryRespond(request, false)) {
+      waiting = CompletableFuture.runAsync(() -> tryRespond(request, true), Thread::startVirtualThread);
     }
   }
 
@@ -56,9 +56,9 @@ final class TsoCall implements StreamObserver<TsoRequest> {
    * Responds to a request. Returns false without responding if the window is exhausted and {@code
    * mayWait} is false.
    */
-  private boolean answer(TsoRequest request, boolean mayWait) {
+  private boolean tryRespond(TsoRequest request, boolean mayWait) {
     boolean timed = (requests++ & SAMPLE_INTERVAL - 1) == 0;
-    long began = timed ? gate.tsoMetrics().nanos() : 0;
+    long startNanos = timed ? gate.tsoMetrics().nanos() : 0;
     try {
       TimestampOracle oracle = gate.oracle(request.getHeader());
       long count = Integer.toUnsignedLong(request.getCount());
@@ -73,7 +73,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
               .setTimestamp(timestamp(last))
               .build());
       if (timed) {
-        gate.tsoMetrics().handled(began, SAMPLE_INTERVAL);
+        gate.tsoMetrics().recordLatency(startNanos, SAMPLE_INTERVAL);
       }
       paced.next();
     } catch (RuntimeException e) {

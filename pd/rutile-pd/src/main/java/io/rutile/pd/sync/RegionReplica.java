@@ -47,7 +47,7 @@ public final class RegionReplica implements RegionStorage {
         if (meta.getPeersCount() == 0) {
           map = map.remove(meta.getId());
           disk.delete(meta.getId());
-        } else if (map.staleness(region) == null) {
+        } else if (map.staleReason(region) == null) {
           map = disk.put(map, region);
         }
       }

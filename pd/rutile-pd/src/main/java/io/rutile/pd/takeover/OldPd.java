@@ -42,7 +42,7 @@ import java.util.function.IntFunction;
  * A client of the TiKV PD that is being taken over, and of its embedded etcd. Used by one thread.
  */
 public final class OldPd implements AutoCloseable {
-  private static final long CALL_SECONDS = 10;
+  private static final long CALL_TIMEOUT_SECONDS = 10;
   private static final int PAGE_ITEMS = 1024;
   private static final int PAGE_BYTES = 16 << 20;
 
@@ -86,7 +86,7 @@ public final class OldPd implements AutoCloseable {
       }
     }
     channels.close();
-    throw refused(failure);
+    throw takeoverError(failure);
   }
 
   public long clusterId() {
@@ -111,7 +111,7 @@ public final class OldPd implements AutoCloseable {
                       .setLimit(items)
                       .build());
       if (page.getHeader().hasError()) {
-        throw refused("failed to scan the old PD's regions: " + page.getHeader().getError());
+        throw takeoverError("failed to scan the old PD's regions: " + page.getHeader().getError());
       }
       for (Region region : page.getRegionMetasList()) {
         limit.addRegion(
@@ -146,7 +146,7 @@ public final class OldPd implements AutoCloseable {
     requireNoMicroservices();
     RangeResponse found = range(leaderKey(), ByteString.EMPTY, 0);
     if (found.getKvsCount() == 0) {
-      throw refused("the old PD has no leader");
+      throw takeoverError("the old PD has no leader");
     }
     KeyValue leader = found.getKvs(0);
     long lease = leader.getLease();
@@ -165,7 +165,7 @@ public final class OldPd implements AutoCloseable {
             .addClientUrls(successor)
             .addPeerUrls(successor)
             .build();
-    TxnRequest take =
+    TxnRequest takeLeaderKey =
         TxnRequest.newBuilder()
             .addCompare(
                 Compare.newBuilder()
@@ -180,7 +180,7 @@ public final class OldPd implements AutoCloseable {
             .build();
     boolean taken;
     try {
-      taken = call(url, KVGrpc.getTxnMethod(), take).getSucceeded();
+      taken = call(url, KVGrpc.getTxnMethod(), takeLeaderKey).getSucceeded();
       if (taken && lease != 0) {
         call(
             url,
@@ -196,7 +196,7 @@ public final class OldPd implements AutoCloseable {
       throw e;
     }
     if (!taken) {
-      throw refused("the old PD's leader has changed; try again");
+      throw takeoverError("the old PD's leader has changed; try again");
     }
     return seconds;
   }
@@ -205,7 +205,7 @@ public final class OldPd implements AutoCloseable {
   private void requireNoMicroservices() {
     ByteString services = MetaKv.key("/ms/" + Long.toUnsignedString(clusterId) + "/");
     if (range(services, KeyRanges.prefixEnd(services), 1).getKvsCount() > 0) {
-      throw refused("the old PD runs as microservices, which cannot be taken over");
+      throw takeoverError("the old PD runs as microservices, which cannot be taken over");
     }
   }
 
@@ -239,23 +239,23 @@ public final class OldPd implements AutoCloseable {
   }
 
   /** Reads all etcd keys at one revision, except for leased keys and outdated copies of regions. */
-  List<KeyValue> pairs(SizeLimit limit) {
+  List<KeyValue> readAllKeys(SizeLimit limit) {
     ByteString regions = MetaKv.key(new MetaPaths(clusterId).regionPrefix());
     ByteString zero = ByteString.copyFrom(new byte[1]);
     RangeRequest.Builder next =
         RangeRequest.newBuilder().setKey(zero).setRangeEnd(KeyRanges.TO_LAST);
-    List<KeyValue> pairs = new ArrayList<>();
+    List<KeyValue> readAllKeys = new ArrayList<>();
     while (true) {
       RangeResponse page =
           page(url, KVGrpc.getRangeMethod(), items -> next.setLimit(items).build());
       for (KeyValue pair : page.getKvsList()) {
         if (pair.getLease() == 0 && !pair.getKey().startsWith(regions)) {
           limit.addKey(pair);
-          pairs.add(pair);
+          readAllKeys.add(pair);
         }
       }
       if (!page.getMore()) {
-        return pairs;
+        return readAllKeys;
       }
       if (next.getRevision() == 0) {
         next.setRevision(page.getHeader().getRevision());
@@ -307,7 +307,7 @@ public final class OldPd implements AutoCloseable {
   }
 
   private static MetaStoreException rejected(String address, StatusRuntimeException failure) {
-    return refused("the old PD at " + address + " rejected the request: " + reason(failure));
+    return takeoverError("the old PD at " + address + " rejected the request: " + reason(failure));
   }
 
   /** Formats a failure for the operator, without the stack trace that the status would print. */
@@ -318,10 +318,10 @@ public final class OldPd implements AutoCloseable {
   }
 
   private static CallOptions deadline() {
-    return CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+    return CallOptions.DEFAULT.withDeadlineAfter(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  private static MetaStoreException refused(String text) {
+  private static MetaStoreException takeoverError(String text) {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 

@@ -58,15 +58,15 @@ final class SizeLimit {
     retainedBytes += footprint.retainedBytes() + (length > LARGE_VALUE_BYTES ? length : 0);
     dataBytes += footprint.dataBytes();
     if (retainedBytes > Share.PD_METADATA.bytes(heapBytes)
-        || regions > RegionCapacity.regionsMax(heapBytes, retainedBytes)) {
-      throw refused("a heap of " + (heapBytes >> 20) + " MB", "RUTILE_HEAP");
+        || regions > RegionCapacity.maxRegions(heapBytes, retainedBytes)) {
+      throw tooLarge("a heap of " + (heapBytes >> 20) + " MB", "RUTILE_HEAP");
     }
     if (quotaBytes > 0 && dataBytes > quotaBytes) {
-      throw refused("a quota of " + quotaBytes + " bytes", "quota-backend-bytes");
+      throw tooLarge("a quota of " + quotaBytes + " bytes", "quota-backend-bytes");
     }
   }
 
-  private MetaStoreException refused(String limit, String setting) {
+  private MetaStoreException tooLarge(String limit, String setting) {
     String read = "its first " + regions + " regions and " + keys + " keys";
     return new MetaStoreException(
         MetaStoreException.Kind.MEMBER,

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TakeOver {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);
-  private static final long SECOND = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private TakeOver() {}
 
@@ -43,22 +43,22 @@ public final class TakeOver {
       String url,
       long quotaBytes,
       Clock clock) {
-    Inheritance inheritance = new Inheritance(directory);
+    ImportedData importedData = new ImportedData(directory);
     if (Directories.mayExist(directory.resolve("identity"))) {
-      if (inheritance.exists()) {
+      if (importedData.exists()) {
         LOG.info("skipping takeover: the cluster has already been taken over");
         return;
       }
-      throw refused(
+      throw takeoverError(
           "the member in " + directory + " has a cluster and cannot take over another one");
     }
-    try (OldPd old = connect(options, oldUrls, inheritance)) {
+    try (OldPd old = connect(options, oldUrls, importedData)) {
       if (old.isDeposed()) {
-        if (inheritance.exists()) {
+        if (importedData.exists()) {
           LOG.info("the cluster has already been taken over; the old PD can be stopped");
           return;
         }
-        throw refused(
+        throw takeoverError(
             "another process has taken over the old PD's cluster or was interrupted while doing so;"
                 + " rutile move --give-back lets it lead again");
       }
@@ -66,17 +66,17 @@ public final class TakeOver {
       SizeLimit limit = new SizeLimit(heapBytes, quotaBytes);
       List<Region> regions = old.regions(limit);
       // Check the size first, so that an oversized state fails without interrupting the old PD.
-      old.pairs(limit.copy());
+      old.readAllKeys(limit.copy());
       long leaseSeconds = old.depose(url);
       try {
-        long end = clock.monotonicNanos() + (leaseSeconds + 1) * SECOND;
+        long end = clock.monotonicNanos() + (leaseSeconds + 1) * NANOS_PER_SECOND;
         while (clock.monotonicNanos() - end < 0) {
           LockSupport.parkNanos(end - clock.monotonicNanos());
         }
-        OldState state = new OldState(old.clusterId(), old.pairs(limit), regions);
+        OldState state = new OldState(old.clusterId(), old.readAllKeys(limit), regions);
         Translation translation = new Translation(state);
-        translation.remarks().forEach(remark -> LOG.warn("takeover from the old PD: {}", remark));
-        inheritance.keep(translation.pairs(), translation.binaryPairs());
+        translation.warnings().forEach(warning -> LOG.warn("takeover from the old PD: {}", warning));
+        importedData.save(translation.pairs(), translation.binaryPairs());
       } catch (RuntimeException e) {
         old.reinstate();
         throw e;
@@ -89,12 +89,12 @@ public final class TakeOver {
     }
   }
 
-  private static OldPd connect(ChannelOptions options, List<String> urls, Inheritance inheritance) {
+  private static OldPd connect(ChannelOptions options, List<String> urls, ImportedData importedData) {
     try {
       return OldPd.connect(options, urls);
     } catch (MetaStoreException e) {
-      throw inheritance.exists()
-          ? refused(
+      throw importedData.exists()
+          ? takeoverError(
               e.getMessage()
                   + "; if it has not led since its cluster was taken over, start without"
                   + " --take-over")
@@ -102,7 +102,7 @@ public final class TakeOver {
     }
   }
 
-  private static MetaStoreException refused(String text) {
+  private static MetaStoreException takeoverError(String text) {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 }

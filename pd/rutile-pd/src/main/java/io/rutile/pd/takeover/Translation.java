@@ -38,7 +38,7 @@ public final class Translation {
   private final Map<String, byte[]> translated = new TreeMap<>();
   private final List<KeyValue> binaryPairs = new ArrayList<>();
   private final Map<Long, double[]> weights = new TreeMap<>();
-  private final List<String> remarks = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
 
   /** Scheduler settings from the old PD's main config, which override the schedulers' own keys. */
   private final Map<String, Map<String, Object>> schedulerOverrides = new TreeMap<>();
@@ -76,8 +76,8 @@ public final class Translation {
   }
 
   /** Warnings about what could not be taken over. */
-  public List<String> remarks() {
-    return remarks;
+  public List<String> warnings() {
+    return warnings;
   }
 
   private void put(String key, String value) {
@@ -145,7 +145,7 @@ public final class Translation {
     try {
       put(paths.schedulerPrefix() + name, JSON.writeValueAsString(supported(name, settings)));
     } catch (RutileException | IllegalArgumentException | ClassCastException e) {
-      remarks.add("scheduler " + name + " is not taken over: " + e.getMessage());
+      warnings.add("scheduler " + name + " is not taken over: " + e.getMessage());
     }
   }
 
@@ -160,9 +160,9 @@ public final class Translation {
         Object before = supported.replace(item, value);
         try {
           SchedulerFactory.create(name, supported);
-        } catch (RutileException | IllegalArgumentException | ClassCastException left) {
+        } catch (RutileException | IllegalArgumentException | ClassCastException invalid) {
           supported.replace(item, before);
-          remarks.add(
+          warnings.add(
               "scheduler " + name + " keeps " + item + " = " + before + " instead of " + value);
         }
       });
@@ -198,7 +198,7 @@ public final class Translation {
     Map<String, Object> known = new LinkedHashMap<>();
     for (String section : List.of("schedule", "replication", "pd-server", "replication-mode")) {
       if (stored.get(section) instanceof Map<?, ?> items) {
-        known.putAll(ConfigStore.usable(PdConfig.DEFAULT, section, items, remarks::add));
+        known.putAll(ConfigStore.selectValidItems(PdConfig.DEFAULT, section, items, warnings::add));
       }
     }
     put(paths.config(), JSON.writeValueAsString(known));
@@ -211,8 +211,8 @@ public final class Translation {
   private void translateSchedulerList(Map<String, Object> stored) {
     if (stored.get("schedule") instanceof Map<?, ?> schedule
         && schedule.get("schedulers-v2") instanceof List<?> schedulers) {
-      for (Object one : schedulers) {
-        if (one instanceof Map<?, ?> scheduler && Boolean.TRUE.equals(scheduler.get("disable"))) {
+      for (Object entry : schedulers) {
+        if (entry instanceof Map<?, ?> scheduler && Boolean.TRUE.equals(scheduler.get("disable"))) {
           schedulerOverrides.put(
               schedulerName(String.valueOf(scheduler.get("type"))), SchedulerTable.REMOVED);
         }
@@ -229,11 +229,11 @@ public final class Translation {
     return (type.equals("hot-region") ? "balance-hot-region" : type) + "-scheduler";
   }
 
-  private @Nullable Map<String, Object> parse(String what, ByteString value) {
+  private @Nullable Map<String, Object> parse(String subject, ByteString value) {
     try {
       return JSON.readValue(value.toByteArray(), MAP);
     } catch (JacksonException e) {
-      remarks.add(what + " cannot be read and was not taken over");
+      warnings.add(subject + " cannot be read and was not taken over");
       return null;
     }
   }

@@ -14,8 +14,8 @@ import java.util.HexFormat;
  * save from an earlier term cannot move the bound back.
  */
 public final class StoredWindow implements TimestampWindow {
-  private static final long NANOS = 1_000_000L;
-  private static final int SHOWN_BYTES_MAX = 16;
+  private static final long NANOS_PER_MILLI = 1_000_000L;
+  private static final int MAX_SHOWN_BYTES = 16;
 
   private final MetaKv meta;
   private final String path;
@@ -40,19 +40,19 @@ public final class StoredWindow implements TimestampWindow {
           "load timestamp failed: "
               + path
               + " is not a valid time: "
-              + HexFormat.of().formatHex(saved, 0, Math.min(saved.length, SHOWN_BYTES_MAX)));
+              + HexFormat.of().formatHex(saved, 0, Math.min(saved.length, MAX_SHOWN_BYTES)));
     }
-    return Math.ceilDiv(MetaKv.number(saved), NANOS);
+    return Math.ceilDiv(MetaKv.number(saved), NANOS_PER_MILLI);
   }
 
   @Override
   public void save(long boundMillis) {
-    if (boundMillis > Long.MAX_VALUE / NANOS) {
+    if (boundMillis > Long.MAX_VALUE / NANOS_PER_MILLI) {
       throw new TsoException(
           ErrorCategory.CORRUPTION,
           "save timestamp failed: " + boundMillis + " ms is out of range");
     }
-    byte[] value = MetaKv.number(boundMillis * NANOS);
+    byte[] value = MetaKv.number(boundMillis * NANOS_PER_MILLI);
     Compare smaller =
         Compare.newBuilder()
             .setKey(MetaKv.key(path))
@@ -61,10 +61,10 @@ public final class StoredWindow implements TimestampWindow {
             .setResult(Compare.CompareResult.LESS)
             .build();
     RequestOp put = MetaKv.putOp(path, value);
-    TxnRequest first =
+    TxnRequest createTxn =
         TxnRequest.newBuilder().addCompare(MetaKv.absent(path)).addSuccess(put).build();
-    TxnRequest later = TxnRequest.newBuilder().addCompare(smaller).addSuccess(put).build();
-    if (!meta.commit(later) && !meta.commit(first)) {
+    TxnRequest updateTxn = TxnRequest.newBuilder().addCompare(smaller).addSuccess(put).build();
+    if (!meta.commit(updateTxn) && !meta.commit(createTxn)) {
       throw new TsoException(
           ErrorCategory.RETRY_ELSEWHERE,
           "save timestamp failed: a later window is saved, this member is not leader anymore");

@@ -39,7 +39,7 @@ public final class TimestampOracle {
   public static final long RETRY = 0;
 
   /** A difference from the wall clock that is too large for a leader change to explain. */
-  private static final long SKEW_MILLIS = 30_000;
+  private static final long MAX_SKEW_MILLIS = 30_000;
 
   /**
    * The rate, in percent of real time, at which timestamps advance while they are ahead of the wall
@@ -63,7 +63,7 @@ public final class TimestampOracle {
   private volatile @Nullable Window serving;
 
   /** When the physical time was last advanced by a clock. Guarded by the window lock. */
-  private long movedNanos;
+  private long lastAdvanceNanos;
 
   // Written under the window lock.
   private volatile long downtimeMillis;
@@ -111,7 +111,7 @@ public final class TimestampOracle {
       long saved = window.load();
       long now = clock.wallMillis();
       downtimeMillis = saved == 0 ? 0 : Math.max(0, now - saved + saveIntervalMillis);
-      movedNanos = clock.monotonicNanos();
+      lastAdvanceNanos = clock.monotonicNanos();
       long next = Math.max(now, saved + 1);
       next = Math.max(next, physical(last.get()) + 1);
       long bound = next + saveIntervalMillis;
@@ -149,11 +149,11 @@ public final class TimestampOracle {
   }
 
   private void update(Window current) {
-    long given = last.get();
-    long physical = physical(given);
+    long lastTs = last.get();
+    long physical = physical(lastTs);
     long now = clock.wallMillis();
     long nanos = clock.monotonicNanos();
-    long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(nanos - movedNanos);
+    long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(nanos - lastAdvanceNanos);
     long next = physical;
     if (now - physical > GUARD_MILLIS) {
       next = now;
@@ -161,12 +161,12 @@ public final class TimestampOracle {
       next = physical + elapsedMillis * SLOW_PERCENT / 100;
     }
     if (next > physical || physical - now <= saveIntervalMillis) {
-      movedNanos = nanos;
+      lastAdvanceNanos = nanos;
     }
-    if (next == physical && logical(given) > MAX_LOGICAL / 2) {
+    if (next == physical && logical(lastTs) > MAX_LOGICAL / 2) {
       next++;
     }
-    report(next - physical - elapsedMillis, next - now);
+    reportSkew(next - physical - elapsedMillis, next - now);
     if (current.boundMillis - next <= GUARD_MILLIS) {
       extend(current.term, next + saveIntervalMillis);
     }
@@ -175,16 +175,16 @@ public final class TimestampOracle {
     }
   }
 
-  private void report(long jumpMillis, long aheadMillis) {
-    if (jumpMillis > SKEW_MILLIS) {
+  private void reportSkew(long jumpMillis, long aheadMillis) {
+    if (jumpMillis > MAX_SKEW_MILLIS) {
       LOG.atWarn()
           .addKeyValue("jump_ms", jumpMillis)
           .log("the system clock jumped ahead, and timestamps follow it");
     }
     if (aheadMillis > GUARD_MILLIS) {
-      metrics.clockBehind();
+      metrics.recordClockBehind();
     }
-    boolean skewed = aheadMillis > saveIntervalMillis + (skewMillis == 0 ? SKEW_MILLIS : 0);
+    boolean skewed = aheadMillis > saveIntervalMillis + (skewMillis == 0 ? MAX_SKEW_MILLIS : 0);
     if (skewed && skewMillis == 0) {
       LOG.atWarn()
           .addKeyValue("ahead_ms", aheadMillis)
@@ -210,7 +210,7 @@ public final class TimestampOracle {
 
   private void extend(long term, long bound) {
     window.save(bound);
-    metrics.saved();
+    metrics.recordSave();
     serving = new Window(term, bound);
   }
 
@@ -236,20 +236,20 @@ public final class TimestampOracle {
       throw new TsoException(
           ErrorCategory.CALLER, "the specified ts " + timestamp + " is larger than now");
     }
-    raise(timestamp);
+    advanceTo(timestamp);
   }
 
   /** Advances the TSO to at least {@code timestamp}. Blocks if it has to save. */
-  public void raise(long timestamp) {
+  public void advanceTo(long timestamp) {
     windowLock.lock();
     try {
-      Window now = serving;
-      if (now == null) {
+      Window activeWindow = serving;
+      if (activeWindow == null) {
         throw notLeader();
       }
       long bound = physical(timestamp) + saveIntervalMillis;
-      if (bound > now.boundMillis) {
-        extend(now.term, bound);
+      if (bound > activeWindow.boundMillis) {
+        extend(activeWindow.term, bound);
       }
       advance(timestamp);
     } finally {
@@ -272,8 +272,8 @@ public final class TimestampOracle {
           ErrorCategory.CALLER, "tso count should be below " + MAX_LOGICAL + ", but is " + count);
     }
     while (true) {
-      Window now = serving;
-      if (now == null) {
+      Window activeWindow = serving;
+      if (activeWindow == null) {
         throw notLeader();
       }
       long current = last.get();
@@ -281,11 +281,11 @@ public final class TimestampOracle {
       if (physical(next) != physical(current)) {
         next = compose(physical(current) + 1, count);
       }
-      if (physical(next) >= now.boundMillis) {
+      if (physical(next) >= activeWindow.boundMillis) {
         return RETRY;
       }
       if (last.compareAndSet(current, next)) {
-        if (!lease.isValid(now.term)) {
+        if (!lease.isValid(activeWindow.term)) {
           throw notLeader();
         }
         return next;

@@ -10,7 +10,7 @@ import io.rutile.base.metric.MetricRegistry;
  * Thread-safe.
  */
 public final class TsoMetrics {
-  private static final double[] SECONDS = Histogram.exponentialBuckets(0.0005, 2, 13);
+  private static final double[] DURATION_BUCKETS = Histogram.exponentialBuckets(0.0005, 2, 13);
 
   private final Clock clock;
   private final CompatCounter.Child saved;
@@ -27,21 +27,21 @@ public final class TsoMetrics {
             .histogram(
                 "pd_server_handle_tso_duration_seconds",
                 "Bucketed histogram of processing time (s) of handled tso requests.",
-                SECONDS)
+                DURATION_BUCKETS)
             .labels();
   }
 
   /** Counts a save of the window. */
-  void saved() {
+  void recordSave() {
     saved.increment();
   }
 
   /** Counts an update at which the wall clock was behind the TSO. */
-  void clockBehind() {
+  void recordClockBehind() {
     clockBehind.increment();
   }
 
-  /** The start time to pass to {@link #handled}. */
+  /** The start time to pass to {@link #recordLatency}. */
   public long nanos() {
     return clock.monotonicNanos();
   }
@@ -49,9 +49,9 @@ public final class TsoMetrics {
   /**
    * Records the latency of a sampled request.
    *
-   * @param times the number of requests that the sample represents
+   * @param weight the number of requests that the sample represents
    */
-  public void handled(long beganNanos, int times) {
-    handled.observeNanos(clock.monotonicNanos() - beganNanos, times);
+  public void recordLatency(long startNanos, int weight) {
+    handled.observeNanos(clock.monotonicNanos() - startNanos, weight);
   }
 }

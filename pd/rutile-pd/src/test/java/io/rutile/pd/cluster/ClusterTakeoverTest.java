@@ -43,7 +43,7 @@ class ClusterTakeoverTest {
         public void start(ClusterLoop loop) {}
 
         @Override
-        public void background(String name, Runnable work) {
+        public void runInBackground(String name, Runnable work) {
           work.run();
         }
       };
@@ -99,7 +99,7 @@ class ClusterTakeoverTest {
   }
 
   private void reportStore(long id, int regions) {
-    cluster.heartbeat(
+    cluster.handleStoreHeartbeat(
         StoreStats.newBuilder()
             .setStoreId(id)
             .setCapacity(1L << 40)
@@ -119,7 +119,7 @@ class ClusterTakeoverTest {
 
   private StoreState stateAfterHousekeeping(long store) {
     cluster.loop().runOnce();
-    cluster.housekeep();
+    cluster.runMaintenance();
     cluster.loop().runOnce();
     return Objects.requireNonNull(cluster.image().store(store)).meta().getState();
   }
@@ -153,7 +153,7 @@ class ClusterTakeoverTest {
 
     clock.advanceMillis(Duration.ofDays(1).toMillis());
     cluster.loop().runOnce();
-    cluster.housekeep();
+    cluster.runMaintenance();
     cluster.loop().runOnce();
 
     assertThat(cluster.image().store(3)).isNull();
@@ -180,14 +180,14 @@ class ClusterTakeoverTest {
   @Test
   void obsoleteBootstrapRegionIsNotReloaded() {
     reportRegion(PdHarness.region(2, "", "m", 2, 1));
-    cluster.housekeep();
+    cluster.runMaintenance();
     takeOver();
     assertThat(cluster.image().regions().size()).as("the map was not complete").isEqualTo(1);
 
     reportRegion(PdHarness.region(2, "", "m", 2, 1));
     assertThat(cluster.image().regions().find(new byte[] {'x'})).isNull();
     reportRegion(PdHarness.region(5, "m", "", 2, 1));
-    cluster.housekeep();
+    cluster.runMaintenance();
     takeOver();
 
     assertThat(cluster.image().regions().size()).isZero();
@@ -201,20 +201,20 @@ class ClusterTakeoverTest {
     }
     reportRegion(PdHarness.region(2, "", "m", 1, 1));
     cluster.minResolvedTs().report(1, 500);
-    cluster.housekeep();
-    assertThat(cluster.minResolvedTs().cluster()).isZero();
+    cluster.runMaintenance();
+    assertThat(cluster.minResolvedTs().clusterMinimum()).isZero();
 
     for (long id = 2; id <= 4; id++) {
       cluster.minResolvedTs().report(id, 300 + id);
     }
-    cluster.housekeep();
-    assertThat(cluster.minResolvedTs().cluster()).isEqualTo(302);
+    cluster.runMaintenance();
+    assertThat(cluster.minResolvedTs().clusterMinimum()).isEqualTo(302);
 
     reportRegion(PdHarness.region(5, "m", "", 1, 1));
-    cluster.housekeep();
-    assertThat(cluster.minResolvedTs().cluster()).as("only store 1 leads").isEqualTo(500);
+    cluster.runMaintenance();
+    assertThat(cluster.minResolvedTs().clusterMinimum()).as("only store 1 leads").isEqualTo(500);
     assertThat(cluster.minResolvedTs().ofStores(List.of(1L, 2L), cluster.image()))
-        .containsExactly(entry(1L, 500L), entry(2L, MinResolvedTs.NOTHING));
+        .containsExactly(entry(1L, 500L), entry(2L, MinResolvedTs.UNBOUNDED));
   }
 
   @Test

@@ -10,8 +10,8 @@ class RegionCapacityTest {
 
   @Test
   void regionsGetTheUnusedMetadataQuota() {
-    assertThat(capacity.regionsMax(0)).isEqualTo(163_840);
-    assertThat(capacity.regionsMax(136 << 20)).isEqualTo(32_768);
+    assertThat(capacity.maxRegions(0)).isEqualTo(163_840);
+    assertThat(capacity.maxRegions(136 << 20)).isEqualTo(32_768);
   }
 
   @Test

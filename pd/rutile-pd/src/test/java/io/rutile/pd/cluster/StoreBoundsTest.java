@@ -7,7 +7,7 @@ import io.rutile.proto.metapb.Store;
 import org.junit.jupiter.api.Test;
 
 class StoreBoundsTest {
-  private static final int FULL = (int) StoreBounds.STORES_MAX;
+  private static final int FULL = (int) StoreBounds.MAX_STORES;
 
   @Test
   void aNewStoreIsRefusedAtTheLimit() {

@@ -49,7 +49,7 @@ class StoreProgressTest {
 
   @Test
   void onlyTheLastTenMinutesCountForTheSpeed() {
-    for (int i = 0; i <= StoreProgress.SAMPLES_MAX; i++) {
+    for (int i = 0; i <= StoreProgress.MAX_SAMPLES; i++) {
       after10Seconds(removing(1, i == 0 ? 10_000 : 5_000));
     }
     assertThat(progress.ofStore(1))

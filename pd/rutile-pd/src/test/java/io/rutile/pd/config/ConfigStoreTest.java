@@ -30,7 +30,7 @@ class ConfigStoreTest {
   void aTtlOverrideRevertsToThePersistedValue() {
     config.onChange(inForce -> effective = inForce);
     config.change(Map.of(LIMIT, 5));
-    config.changeFor(Map.of(LIMIT, 0, "schedule.enable-location-replacement", "false"), 60);
+    config.changeWithTtl(Map.of(LIMIT, 0, "schedule.enable-location-replacement", "false"), 60);
 
     assertThat(effective.schedule().regionScheduleLimit()).isZero();
     assertThat(effective.schedule().enableLocationReplacement()).isFalse();
@@ -47,24 +47,24 @@ class ConfigStoreTest {
     assertThat(effective.schedule().regionScheduleLimit()).isEqualTo(5);
     assertThat(effective.schedule().enableLocationReplacement()).isTrue();
     config.change(Map.of(LIMIT, 9));
-    assertThat(open().inForce().schedule().regionScheduleLimit()).isEqualTo(9);
+    assertThat(open().effective().schedule().regionScheduleLimit()).isEqualTo(9);
   }
 
   @Test
   void aZeroTtlRemovesTheOverride() {
-    config.changeFor(Map.of(LIMIT, 1), 600);
-    config.changeFor(Map.of(LIMIT, 1), 0);
-    assertThat(config.inForce()).isEqualTo(PdConfig.DEFAULT);
+    config.changeWithTtl(Map.of(LIMIT, 1), 600);
+    config.changeWithTtl(Map.of(LIMIT, 1), 0);
+    assertThat(config.effective()).isEqualTo(PdConfig.DEFAULT);
   }
 
   @Test
   void ttlOverridesRejectUnsupportedItemsAndInvalidValues() {
-    assertThatThrownBy(() -> config.changeFor(Map.of("replication.max-replicas", 5), 9))
+    assertThatThrownBy(() -> config.changeWithTtl(Map.of("replication.max-replicas", 5), 9))
         .hasMessage("unsupported ttl config replication.max-replicas");
-    assertThatThrownBy(() -> config.changeFor(Map.of(LIMIT, "many"), 9))
+    assertThatThrownBy(() -> config.changeWithTtl(Map.of(LIMIT, "many"), 9))
         .isInstanceOf(ConfigException.class);
-    assertThat(config.inForce()).isEqualTo(PdConfig.DEFAULT);
-    assertThat(open().inForce()).isEqualTo(PdConfig.DEFAULT);
+    assertThat(config.effective()).isEqualTo(PdConfig.DEFAULT);
+    assertThat(open().effective()).isEqualTo(PdConfig.DEFAULT);
   }
 
   /** The keys may be fully qualified, nested in their section, or unqualified. */

@@ -29,7 +29,7 @@ class PdFileTest {
     assertThat(file.pdConfig()).isEqualTo(PdConfig.DEFAULT);
     PdServerConfig server = PdServerConfig.of(file);
     assertThat(server.initialCluster()).isEmpty();
-    assertThat(server.founds()).isTrue();
+    assertThat(server.mayCreateCluster()).isTrue();
     assertThat(server.tls()).isEmpty();
   }
 
@@ -73,7 +73,7 @@ class PdFileTest {
     assertThat(server.dataDir()).isEqualTo(Path.of("default.pd-2"));
     assertThat(server.initialCluster())
         .containsExactly("pd-1=https://pd-1:2380", "pd-2=https://pd-2:2380");
-    assertThat(server.founds()).isFalse();
+    assertThat(server.mayCreateCluster()).isFalse();
     assertThat(server.tls())
         .contains(
             new TlsFiles(

@@ -61,7 +61,7 @@ class RegionImageTest {
       Span span = new Span(start, end, random.nextInt(1, 200), random.nextInt(1, 4));
       RegionInfo report = region(id, start, end, span.version, span.store);
       boolean accepted = accepts(model, id, span);
-      assertThat(image.staleness(report) == null)
+      assertThat(image.staleReason(report) == null)
           .as("seed %d step %d", seed, step)
           .isEqualTo(accepted);
       if (accepted) {
@@ -150,7 +150,7 @@ class RegionImageTest {
     Collections.shuffle(reports, new Random(seed));
     RegionImage image = RegionImage.EMPTY.put(region(1, 0, KEYS, 1, 1));
     for (RegionInfo report : reports) {
-      if (image.staleness(report) == null) {
+      if (image.staleReason(report) == null) {
         image = image.put(report);
       }
       for (int key = 0; key < KEYS; key++) {
@@ -177,8 +177,8 @@ class RegionImageTest {
     RegionInfo recreated = region(2, 10, 20, 1, 1);
 
     assertThat(image.isComplete()).isFalse();
-    assertThat(image.staleness(RegionInfo.inherited(recreated.meta(), null))).isNotNull();
-    assertThat(image.staleness(recreated)).isNull();
+    assertThat(image.staleReason(RegionInfo.inherited(recreated.meta(), null))).isNotNull();
+    assertThat(image.staleReason(recreated)).isNull();
     assertThat(image.put(recreated).find(key(25))).isNull();
   }
 
@@ -200,7 +200,7 @@ class RegionImageTest {
     regions.add(RegionInfo.inherited(region(2, 20, 24, 3, 1).meta(), null));
     RegionImage expected = RegionImage.EMPTY;
     for (RegionInfo region : regions) {
-      expected = expected.staleness(region) == null ? expected.put(region) : expected;
+      expected = expected.staleReason(region) == null ? expected.put(region) : expected;
     }
 
     for (int round = 0; round < 10; round++) {

@@ -110,9 +110,9 @@ class GcStatesTest {
   @Test
   void zeroMinStartTsDoesNotBlockSafePoint() {
     meta.put("/tidb/server/minstartts/a", "0");
-    assertThat(gc.advanceTxnSafePoint(ALL, 2000).now()).isEqualTo(2000);
+    assertThat(gc.advanceTxnSafePoint(ALL, 2000).newSafePoint()).isEqualTo(2000);
     meta.put("/tidb/server/minstartts/b", "2500");
-    assertThat(gc.advanceTxnSafePoint(ALL, 3000).now()).isEqualTo(2500);
+    assertThat(gc.advanceTxnSafePoint(ALL, 3000).newSafePoint()).isEqualTo(2500);
   }
 
   @Test
@@ -134,6 +134,6 @@ class GcStatesTest {
         .isEqualTo(4000);
 
     assertThat(gc.updateService(ALL, "native_br", 3600, 5000).minSafePoint()).isEqualTo(4000);
-    assertThat(gc.advanceTxnSafePoint(own, 6000).now()).isEqualTo(5000);
+    assertThat(gc.advanceTxnSafePoint(own, 6000).newSafePoint()).isEqualTo(5000);
   }
 }

@@ -150,7 +150,7 @@ class RetentionRoundTest {
   }
 
   private void advance(LongUnaryOperator resolveLocks) {
-    RetentionRound.Locks locks =
+    RetentionRound.LockResolver locks =
         targets -> {
           Map<GcScope, Long> resolved = new HashMap<>(targets);
           resolved.replaceAll((scope, target) -> resolveLocks.applyAsLong(target));

@@ -91,8 +91,8 @@ class HeatHistoryTest {
   void theValueOfASplitRangeIsDividedEvenly() {
     KeyAxis before = new KeyAxis(keys("", "m"));
     KeyAxis after = new KeyAxis(keys("", "c", "m", "t", "x"));
-    assertThat(before.spread(new double[] {10, 9}, after)).containsExactly(5, 5, 3, 3, 3);
-    assertThat(after.spread(new double[] {5, 5, 3, 3, 3}, before)).containsExactly(10, 9);
+    assertThat(before.project(new double[] {10, 9}, after)).containsExactly(5, 5, 3, 3, 3);
+    assertThat(after.project(new double[] {5, 5, 3, 3, 3}, before)).containsExactly(10, 9);
     assertThat(KeyAxis.union(List.of(before, after)).size()).isEqualTo(5);
   }
 

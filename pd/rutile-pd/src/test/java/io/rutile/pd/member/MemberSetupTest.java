@@ -60,7 +60,7 @@ class MemberSetupTest {
 
   private MemberSetup found(String dataDir, List<String> founders, String token)
       throws IOException {
-    return MemberSetup.establish(
+    return MemberSetup.loadOrCreate(
         Files.createDirectories(directory.resolve(dataDir)),
         new MemberSetup.Flags("a", "http://a:2380", founders, token),
         false,
@@ -69,7 +69,7 @@ class MemberSetupTest {
   }
 
   private MemberSetup establish(boolean joins, boolean founds) {
-    return MemberSetup.establish(
+    return MemberSetup.loadOrCreate(
         directory,
         new MemberSetup.Flags("pd-1", "http://127.0.0.1:2380", List.of(), MemberIds.DEFAULT_TOKEN),
         joins,

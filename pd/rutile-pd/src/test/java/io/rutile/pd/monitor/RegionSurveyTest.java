@@ -123,13 +123,13 @@ class RegionSurveyTest {
     SchedulingEvents events = new SchedulingEvents();
     add(region(1, "", "a", 1, 1, 2, 3));
     add(region(2, "a", "", 1, 1, 2, 3));
-    assertThat(events.since(regions, List.of(), List.of(), 0)).isEmpty();
+    assertThat(events.collect(regions, List.of(), List.of(), 0)).isEmpty();
 
     add(region(1, "", "a", 1, 2, 1, 3));
     add(region(2, "a", "", 1, 3, 1, 2));
-    assertThat(events.since(regions, List.of(), List.of(), 0))
+    assertThat(events.collect(regions, List.of(), List.of(), 0))
         .extracting(Event::text)
         .containsExactly("2 regions elected a new leader, taking over from store 1");
-    assertThat(events.since(regions, List.of(), List.of(), 0)).isEmpty();
+    assertThat(events.collect(regions, List.of(), List.of(), 0)).isEmpty();
   }
 }

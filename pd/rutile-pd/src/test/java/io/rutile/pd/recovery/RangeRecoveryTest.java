@@ -47,7 +47,7 @@ class RangeRecoveryTest {
     remnant(two, voters(11, "m", "t", 4));
     cluster.recovery.preview(Set.of(3L, 4L), 600, false);
 
-    assertThat(cluster.recovery.refusesSplits()).isFalse();
+    assertThat(cluster.recovery.rejectsSplits()).isFalse();
     two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
     assertThat(round()).isEmpty();
 
@@ -122,7 +122,7 @@ class RangeRecoveryTest {
     RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
 
     assertThat(survey.recoverable()).containsExactly(10L);
-    assertThat(survey.stranded().get(10L)).containsExactlyInAnyOrder(1L, 2L);
+    assertThat(survey.peersToStop().get(10L)).containsExactlyInAnyOrder(1L, 2L);
     assertThat(survey.vacantGaps()).isEmpty();
   }
 
@@ -302,12 +302,12 @@ class RangeRecoveryTest {
     peer(five, region);
     Supplier<RangeSurvey> survey =
         () -> new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
-    assertThat(survey.get().stranded()).isEqualTo(Map.of(10L, List.of(1L)));
+    assertThat(survey.get().peersToStop()).isEqualTo(Map.of(10L, List.of(1L)));
     assertThat(survey.get().recoverable()).containsExactly(10L);
 
     one.clearPeerReports().getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
 
-    assertThat(survey.get().stranded()).isEmpty();
+    assertThat(survey.get().peersToStop()).isEmpty();
     assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(0), 10L));
   }
 

@@ -266,7 +266,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
   }
 
   @Override
-  public void forgetRegions() {
+  public void dropRegions() {
     forgotten = true;
   }
 

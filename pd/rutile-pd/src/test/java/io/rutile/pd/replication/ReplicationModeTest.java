@@ -309,9 +309,9 @@ class ReplicationModeTest {
     mode = open(ReplicationModeConfig.DEFAULT);
     assertThat(mode.status().hasDrAutoSync()).isFalse();
     assertThat(mode.show()).containsEntry("mode", "majority");
-    mode.follow(ON);
+    mode.onConfigChange(ON);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
-    mode.follow(ReplicationModeConfig.DEFAULT);
+    mode.onConfigChange(ReplicationModeConfig.DEFAULT);
     assertThat(mode.isSplitPaused()).isFalse();
   }
 }

@@ -15,7 +15,7 @@ class ResourceGroupsTest {
     ResourceGroups groups = new ResourceGroups(clock, new MetaKv(new MemoryMetaStore(clock)));
     var request = TokenBucketRequest.newBuilder().setResourceGroupName(ResourceGroups.DEFAULT);
     request.getRuItemsBuilder().addRequestRUBuilder().setValue(5);
-    long last = ResourceGroups.ACCOUNTS_MAX;
+    long last = ResourceGroups.MAX_ACCOUNTS;
     for (long keyspace = 0; keyspace <= last; keyspace++) {
       var granted = groups.acquire(keyspace, request.build(), 1, 1_000);
       assertThat(granted.getFirst().getGrantedTokens().getTokens()).isEqualTo(5);

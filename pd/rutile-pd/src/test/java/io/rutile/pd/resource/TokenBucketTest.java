@@ -15,26 +15,26 @@ class TokenBucketTest {
   @Test
   void grantsAvailableTokensAtOnceAndTricklesTheRest() {
     TokenBucket bucket = new TokenBucket(100, 200, 50, 0);
-    assertThat(bucket.take(1, 30, 5_000, 0)).isEqualTo(grant(30, 0, 200));
-    assertThat(bucket.take(1, 1_000, 5_000, 0)).isEqualTo(grant(520, 5_000, 200));
-    assertThat(bucket.take(1, 1_000, 5_000, 0)).isEqualTo(grant(0, 5_000, 200));
-    assertThat(bucket.take(1, 100, 5_000, 6 * SECOND)).isEqualTo(grant(100, 0, 200));
+    assertThat(bucket.acquire(1, 30, 5_000, 0)).isEqualTo(grant(30, 0, 200));
+    assertThat(bucket.acquire(1, 1_000, 5_000, 0)).isEqualTo(grant(520, 5_000, 200));
+    assertThat(bucket.acquire(1, 1_000, 5_000, 0)).isEqualTo(grant(0, 5_000, 200));
+    assertThat(bucket.acquire(1, 100, 5_000, 6 * SECOND)).isEqualTo(grant(100, 0, 200));
   }
 
   @Test
   void accumulatesAtMostTheBurstLimit() {
     TokenBucket bucket = new TokenBucket(100, 200, 0, 0);
-    bucket.take(1, 0, 1_000, 1_000 * SECOND);
+    bucket.acquire(1, 0, 1_000, 1_000 * SECOND);
     assertThat(bucket.tokens()).isEqualTo(200);
     TokenBucket ofOneSecond = new TokenBucket(100, 0, 0, 0);
-    ofOneSecond.take(1, 0, 1_000, 1_000 * SECOND);
+    ofOneSecond.acquire(1, 0, 1_000, 1_000 * SECOND);
     assertThat(ofOneSecond.tokens()).isEqualTo(100);
   }
 
   @Test
   void unlimitedAndModeratedGroupsExceedTheirRate() {
-    assertThat(new TokenBucket(1, -1, 0, 0).take(1, 1e9, 1_000, 0)).isEqualTo(grant(1e9, 0, -1));
-    assertThat(new TokenBucket(1_000, -2, 0, 0).take(1, 1e9, 1_000, 0))
+    assertThat(new TokenBucket(1, -1, 0, 0).acquire(1, 1e9, 1_000, 0)).isEqualTo(grant(1e9, 0, -1));
+    assertThat(new TokenBucket(1_000, -2, 0, 0).acquire(1, 1e9, 1_000, 0))
         .isEqualTo(grant(11_000, 1_000, 11_000));
   }
 
@@ -44,7 +44,7 @@ class TokenBucketTest {
     double[] sums = new double[2];
     for (int round = 0; round < 20; round++) {
       for (int client = 0; client < 2; client++) {
-        TokenBucket.Grant grant = bucket.take(client, 10_000, 5_000, round * 5L * SECOND);
+        TokenBucket.Grant grant = bucket.acquire(client, 10_000, 5_000, round * 5L * SECOND);
         assertThat(grant.tokens()).isGreaterThanOrEqualTo(1_250);
         sums[client] += grant.tokens();
       }
@@ -58,8 +58,8 @@ class TokenBucketTest {
     TokenBucket bucket = new TokenBucket(1_000, 1_000, 0, 0);
     double least = Double.MAX_VALUE;
     for (int round = 0; round < 20; round++) {
-      assertThat(bucket.take(1, 500, 5_000, round * 5L * SECOND).tokens()).isEqualTo(500);
-      double greedy = bucket.take(2, 10_000, 5_000, round * 5L * SECOND).tokens();
+      assertThat(bucket.acquire(1, 500, 5_000, round * 5L * SECOND).tokens()).isEqualTo(500);
+      double greedy = bucket.acquire(2, 10_000, 5_000, round * 5L * SECOND).tokens();
       least = round < 5 ? least : Math.min(least, greedy);
     }
     assertThat(least).isGreaterThan(4_000);
@@ -79,7 +79,7 @@ class TokenBucketTest {
       for (int i = 0; i < 2_000; i++) {
         now += random.nextLong(SECOND);
         granted +=
-            bucket.take(random.nextInt(clients), random.nextDouble(10_000), period, now).tokens();
+            bucket.acquire(random.nextInt(clients), random.nextDouble(10_000), period, now).tokens();
         assertThat(granted)
             .as("seed %d", seed)
             .isLessThanOrEqualTo(rate * (now / 1e9 + 2L * clients * period / 1e3));

@@ -55,7 +55,7 @@ class ClusterLifecycleMutantTest {
         new Mutant(
             "no fallback",
             OPERATOR + "OperatorStep$MoveLeader",
-            "repeatedOrder",
+            "retryCommand",
             insteadOfCall("List", "contains", code -> code.pop2().iconst_0())));
   }
 

@@ -288,7 +288,7 @@ final class ClusterLifecycleSim {
         () ->
             sim.scheduling.stalls().stream()
                 .anyMatch(stall ->
-                    stall.storeId() == store && stall.obstacle().endsWith("store is busy")));
+                    stall.storeId() == store && stall.reason().endsWith("store is busy")));
     goals.record(Goal.MINUTES_TO_STALL_REPORT, (double) (sim.second() - began) / MINUTE);
     sim.busy.clear();
     stores.forEach(sim::reportStore);

@@ -51,7 +51,7 @@ class JointStateTest {
     assertThat(region().inJointState()).isTrue();
   }
 
-  static List<AdminOperators.Order> changes() {
+  static List<AdminOperators.Request> changes() {
     return List.of(
         new AdminOperators.AddPeer(1, 4, false),
         new AdminOperators.RemovePeer(1, 2),
@@ -64,7 +64,7 @@ class JointStateTest {
 
   @ParameterizedTest
   @MethodSource("changes")
-  void refusesOtherChanges(AdminOperators.Order order) {
+  void refusesOtherChanges(AdminOperators.Request order) {
     enterJointState(3, List.of());
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), order))
         .isEqualTo("region 1 is in joint state; retry once it has left it");

@@ -198,7 +198,7 @@ final class PdSim {
             () -> rules,
             () -> labels,
             clock.monotonicNanos());
-    loop.coordinator(new SparseTicks());
+    loop.setCoordinator(new SparseTicks());
   }
 
   /** Forwards every heartbeat, but only the ticks that are due. */
@@ -429,8 +429,8 @@ final class PdSim {
     int length = Math.max(region.getStartKey().size(), region.getEndKey().size()) + 1;
     BigInteger start = new BigInteger(1, Arrays.copyOf(region.getStartKey().toByteArray(), length));
     BigInteger end = new BigInteger(1, Arrays.copyOf(region.getEndKey().toByteArray(), length));
-    scheduling.mergeChecker().noteSplit(region.getId(), clock.monotonicNanos());
-    scheduling.mergeChecker().noteSplit(ids.get() + 1, clock.monotonicNanos());
+    scheduling.mergeChecker().recordSplit(region.getId(), clock.monotonicNanos());
+    scheduling.mergeChecker().recordSplit(ids.get() + 1, clock.monotonicNanos());
     splits++;
     executor.split(
         region, List.of(ByteString.copyFrom(start.add(end).shiftRight(1).toByteArray())));

@@ -56,9 +56,9 @@ final class PlacementMutants {
             new Mutant(
                 "the best store is skipped while at its limit",
                 CHECKER + "StoreSelector",
-                "farther",
+                "selectBestIsolated",
                 insteadOfCall(
-                    "StoreFilters", "lastingPeerTarget", PlacementMutants::withTransientFilters))),
+                    "StoreFilters", "permanentPeerTarget", PlacementMutants::withTransientFilters))),
         copy(
             "aSmallClusterOnFullDisksIsFullyReplicated",
             new Mutant(
@@ -71,7 +71,7 @@ final class PlacementMutants {
             new Mutant(
                 "down time restarts with each new leader",
                 CHECKER + "RuleChecker",
-                "isDead",
+                "isDown",
                 insteadOfCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
         copy(
             "replacementUsesTheStoresDownTime",
@@ -103,7 +103,7 @@ final class PlacementMutants {
             "noOperatorAddsAPeerToAnOfflineStore",
             new Mutant(
                 "operators add peers to an offline store",
-                PLAN + "Planning$Bounds",
+                PLAN + "Planning$StoreChecks",
                 "mayTakePeer",
                 returnBoolean(true))),
         leader(

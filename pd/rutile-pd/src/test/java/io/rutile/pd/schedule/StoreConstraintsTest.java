@@ -118,7 +118,7 @@ class StoreConstraintsTest {
         .singleElement()
         .satisfies(stall -> {
           assertThat(stall.work()).isEqualTo(work);
-          assertThat(stall.obstacle()).contains(obstacle);
+          assertThat(stall.reason()).contains(obstacle);
         });
   }
 
@@ -187,8 +187,8 @@ class StoreConstraintsTest {
                 TimeInterval.newBuilder().setStartTimestamp(now - seconds).setEndTimestamp(now))
             .build());
     sim.loop.runOnce();
-    assertThat(sim.scheduling.hot().carried(HotKind.WRITE, 2, true).bytes()).isEqualTo(MIB);
-    assertThat(sim.scheduling.hot().carried(HotKind.WRITE, 1, true).bytes()).isZero();
+    assertThat(sim.scheduling.hot().hotPeerLoad(HotKind.WRITE, 2, true).bytes()).isEqualTo(MIB);
+    assertThat(sim.scheduling.hot().hotPeerLoad(HotKind.WRITE, 1, true).bytes()).isZero();
   }
 
   @Test

@@ -275,7 +275,7 @@ class TakeOverTest {
             TakeOver.run(directory, ChannelOptions.DEFAULT, urls, "new", 100_000, Clock.system()))
         .hasMessageContaining("raise quota-backend-bytes");
     assertThat(leader()).isEqualTo("pd-0");
-    assertThat(new Inheritance(directory).exists()).isFalse();
+    assertThat(new ImportedData(directory).exists()).isFalse();
   }
 
   @Test
@@ -284,10 +284,10 @@ class TakeOverTest {
       put("/large/" + i, "v".repeat(1 << 20));
     }
     try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(old.pd().clientUrl()))) {
-      assertThat(pd.pairs(new SizeLimit(512 << 20, 0)))
+      assertThat(pd.readAllKeys(new SizeLimit(512 << 20, 0)))
           .filteredOn(pair -> pair.getValue().size() == 1 << 20)
           .hasSize(17);
-      assertThatThrownBy(() -> pd.pairs(new SizeLimit(64 << 20, 0)))
+      assertThatThrownBy(() -> pd.readAllKeys(new SizeLimit(64 << 20, 0)))
           .hasMessageContaining("raise RUTILE_HEAP");
       assertThatThrownBy(() -> pd.regions(new SizeLimit(4 << 10, 0)))
           .hasMessageContaining("raise RUTILE_HEAP");

@@ -32,7 +32,7 @@ class TranslationTest {
                     .build())
             .toList();
     Translation translation = new Translation(new OldState(CLUSTER, pairs, List.of()));
-    remarks = translation.remarks();
+    remarks = translation.warnings();
     MetaKv meta = new MetaKv(new MemoryMetaStore(new ManualClock(0)));
     translation.pairs().forEach(meta::put);
     return meta;
@@ -96,7 +96,7 @@ class TranslationTest {
     assertThat(table.names())
         .contains("balance-leader-scheduler", "evict-leader-scheduler", "label-scheduler")
         .doesNotContain("balance-region-scheduler", "balance-hot-region-scheduler");
-    assertThat(table.rejectedLeaders()).containsExactly(Map.of("key", "zone", "value", "z9"));
+    assertThat(table.rejectLeaderLabels()).containsExactly(Map.of("key", "zone", "value", "z9"));
   }
 
   @Test

@@ -65,7 +65,7 @@ public final class RegionScale {
             clock.monotonicNanos());
     SchedulerFactory.DEFAULTS.forEach(
         name -> scheduling.install(SchedulerFactory.create(name, Map.of())));
-    loop.coordinator(scheduling);
+    loop.setCoordinator(scheduling);
   }
 
   /**

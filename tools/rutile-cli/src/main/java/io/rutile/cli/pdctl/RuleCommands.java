@@ -136,7 +136,7 @@ final class RuleCommands {
   }
 
   private static JsonFile read(Arguments arguments) {
-    return JsonFile.read(arguments.option("in", FILE), UnknownField.OF_PLACEMENT_RULES);
+    return JsonFile.read(arguments.option("in", FILE), UnknownField.PLACEMENT_RULE_FIELDS);
   }
 
   /** Sends the rules of a file as one batch, in which a count of 0 deletes the rule. */

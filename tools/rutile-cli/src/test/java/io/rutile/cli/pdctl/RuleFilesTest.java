@@ -30,7 +30,7 @@ class RuleFilesTest {
 
   private JsonFile read(String text, Charset charset) throws IOException {
     Path file = Files.writeString(directory.resolve("rules.json"), text, charset);
-    return JsonFile.read(file.toString(), UnknownField.OF_PLACEMENT_RULES);
+    return JsonFile.read(file.toString(), UnknownField.PLACEMENT_RULE_FIELDS);
   }
 
   @ParameterizedTest

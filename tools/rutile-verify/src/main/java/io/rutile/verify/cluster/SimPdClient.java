@@ -81,7 +81,7 @@ final class SimPdClient implements TaskBoard {
 
   void reserveKeyspaceIds(int lastId) {
     call(session -> {
-      session.keyspaces().skipTo(lastId);
+      session.keyspaces().reserveUpTo(lastId);
       return lastId;
     });
   }

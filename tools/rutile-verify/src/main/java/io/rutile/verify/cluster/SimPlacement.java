@@ -64,7 +64,7 @@ final class SimPlacement implements SimDriver {
         public void start(ClusterLoop loop) {}
 
         @Override
-        public void background(String name, Runnable work) {
+        public void runInBackground(String name, Runnable work) {
           work.run();
         }
       };
@@ -197,7 +197,7 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Starts an admin operator, and returns whether PD accepted it. */
-  boolean order(AdminOperators.Order order) {
+  boolean order(AdminOperators.Request order) {
     LeaderSession now = session;
     return now != null
         && now.isBootstrapped()
@@ -290,7 +290,7 @@ final class SimPlacement implements SimDriver {
     members.sync(image().regions());
     if (now >= nextHousekeepingNanos) {
       nextHousekeepingNanos = now + HOUSEKEEPING_NANOS;
-      leading.housekeep();
+      leading.runMaintenance();
     }
     return true;
   }

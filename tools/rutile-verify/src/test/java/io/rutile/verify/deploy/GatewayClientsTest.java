@@ -120,7 +120,7 @@ class GatewayClientsTest {
     String peerUrl = "http://127.0.0.1:" + pdPeerPort;
     pd =
         PdServer.start(
-            PdServerConfig.founder(
+            PdServerConfig.initialMember(
                 "pd",
                 directory.resolve("pd"),
                 "http://" + pdAddress,

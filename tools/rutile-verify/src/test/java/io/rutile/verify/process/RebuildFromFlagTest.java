@@ -39,7 +39,7 @@ class RebuildFromFlagTest {
       cluster.await(
           "the store has a copy",
           () ->
-              copies.ask(List.of(cluster.statusAddress(0))).copies().stream()
+              copies.fetch(List.of(cluster.statusAddress(0))).copies().stream()
                   .anyMatch(copy -> copy.pairs().containsKey(clusterKey)));
       cluster.killPd();
       Directories.delete(cluster.pdDirectory(0));

@@ -174,7 +174,7 @@ class PdLossTest {
 
   private List<MetadataCopy> copies(String name) throws Exception {
     return new StoreCopies(cluster.as(name).identity(), TIMEOUT)
-        .ask(List.of(store.statusAddress()))
+        .fetch(List.of(store.statusAddress()))
         .copies();
   }
 

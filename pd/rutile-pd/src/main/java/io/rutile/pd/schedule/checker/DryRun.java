@@ -22,13 +22,13 @@ final class DryRun {
    * @param targets the stores that may get the new peer
    * @param rules selects the placement rules to check, by their fit to the remaining peers
    */
-  static Proposal without(
+  static Proposal simulateWithout(
       Planning planning,
       RegionInfo region,
-      Predicate<Peer> gone,
+      Predicate<Peer> removed,
       Predicate<StoreInfo> targets,
       Predicate<RuleFit> rules) {
-    List<Peer> peers = region.peers().stream().filter(gone.negate()).toList();
+    List<Peer> peers = region.peers().stream().filter(removed.negate()).toList();
     Peer leader =
         peers.contains(region.leaderHint())
             ? region.leaderHint()
@@ -43,7 +43,7 @@ final class DryRun {
             region.flow(),
             region.replicationStatus());
     Planning dryRun = planning.asDryRun(targets);
-    return planning.byRules()
+    return planning.usesPlacementRules()
         ? RuleChecker.checkMissing(dryRun, reduced, rules)
         : ReplicaChecker.checkMissing(dryRun, reduced);
   }

@@ -26,7 +26,7 @@ public final class JointStateChecker {
     }
     List<Peer> promoted = new ArrayList<>();
     List<Peer> demoted = new ArrayList<>();
-    List<Peer> staying = new ArrayList<>();
+    List<Peer> incomingVoters = new ArrayList<>();
     boolean demotesLeader = false;
     for (Peer peer : region.peers()) {
       if (peer.getRole() == PeerRole.IncomingVoter) {
@@ -36,23 +36,23 @@ public final class JointStateChecker {
         demotesLeader |= peer.getStoreId() == region.leaderStoreId();
       }
       if (peer.getRole() == PeerRole.Voter || peer.getRole() == PeerRole.IncomingVoter) {
-        staying.add(peer);
+        incomingVoters.add(peer);
       }
     }
     List<OperatorStep> steps = new ArrayList<>();
-    if (demotesLeader && !staying.isEmpty()) {
-      steps.add(transferLeader(planning, region, staying));
+    if (demotesLeader && !incomingVoters.isEmpty()) {
+      steps.add(transferLeader(planning, region, incomingVoters));
     }
     steps.add(new OperatorStep.LeaveJoint(promoted, demoted));
     return Proposal.of(new Operator("leave-joint-state", OperatorKind.LEAVE_JOINT, region, steps));
   }
 
   private static OperatorStep transferLeader(
-      Planning planning, RegionInfo region, List<Peer> staying) {
+      Planning planning, RegionInfo region, List<Peer> incomingVoters) {
     Comparator<Peer> bestFirst =
         Comparator.comparing((Peer peer) -> region.isDownOrPendingOn(peer.getStoreId()))
             .thenComparing(peer -> !planning.mayLead(region, peer.getStoreId()));
-    List<Long> stores = staying.stream().sorted(bestFirst).map(Peer::getStoreId).toList();
+    List<Long> stores = incomingVoters.stream().sorted(bestFirst).map(Peer::getStoreId).toList();
     return new OperatorStep.MoveLeader(
         region.leaderStoreId(), stores.getFirst(), stores.subList(1, stores.size()));
   }

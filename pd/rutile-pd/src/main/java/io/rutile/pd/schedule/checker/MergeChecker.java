@@ -27,7 +27,7 @@ public final class MergeChecker {
    * About as many regions as the heap holds. The limit is needed because failed splits also
    * allocate region IDs.
    */
-  private static final long SPLITS_MAX = Share.PD_METADATA.bytes() >> 10;
+  private static final long MAX_RECORDED_SPLITS = Share.PD_METADATA.bytes() >> 10;
 
   private final long startNanos;
   private final SequencedMap<Long, Long> splitNanos = new LinkedHashMap<>();
@@ -40,9 +40,9 @@ public final class MergeChecker {
   }
 
   /** Records that the region resulted from a split. */
-  public void noteSplit(long regionId, long nowNanos) {
+  public void recordSplit(long regionId, long nowNanos) {
     splitNanos.putLast(regionId, nowNanos);
-    if (splitNanos.size() > SPLITS_MAX) {
+    if (splitNanos.size() > MAX_RECORDED_SPLITS) {
       splitNanos.pollFirstEntry();
     }
   }
@@ -52,16 +52,16 @@ public final class MergeChecker {
     long now = image.nowNanos();
     if (!splitNanos.isEmpty() && now - sweptNanos > SWEEP_NANOS) {
       sweptNanos = now;
-      long wait = image.config().schedule().splitMergeInterval().duration().toNanos();
-      splitNanos.values().removeIf(at -> now - at > wait);
+      long intervalNanos = image.config().schedule().splitMergeInterval().duration().toNanos();
+      splitNanos.values().removeIf(splitTime -> now - splitTime > intervalNanos);
     }
   }
 
   public Proposal check(Planning planning, RegionInfo region) {
     ScheduleConfig config = planning.schedule();
     long now = planning.image().nowNanos();
-    long wait = config.splitMergeInterval().duration().toNanos();
-    if (config.maxMergeRegionSize() == 0 || now - startNanos < wait) {
+    long intervalNanos = config.splitMergeInterval().duration().toNanos();
+    if (config.maxMergeRegionSize() == 0 || now - startNanos < intervalNanos) {
       return Proposal.nothing("region merge is disabled, or the PD leader started recently");
     }
     if (splitNanos.containsKey(region.id())) {
@@ -79,7 +79,7 @@ public final class MergeChecker {
     if (planning.isHot(region)) {
       return Proposal.nothing("region is hot");
     }
-    RegionInfo target = neighbor(planning, region);
+    RegionInfo target = selectTarget(planning, region);
     if (target == null) {
       return Proposal.nothing("no adjacent region is a valid merge target");
     }
@@ -108,29 +108,29 @@ public final class MergeChecker {
    * Whether a store might split the merged region. False if either region is empty, since the merge
    * then adds no data.
    */
-  private static boolean wouldSplitAgain(ClusterImage image, RegionInfo from, RegionInfo into) {
-    if (from.isEmpty() || into.isEmpty()) {
+  private static boolean wouldSplitAgain(ClusterImage image, RegionInfo source, RegionInfo target) {
+    if (source.isEmpty() || target.isEmpty()) {
       return false;
     }
     // Each size is rounded down to whole MiB.
-    long bytes = (from.sizeMib() + into.sizeMib() + 2) << 20;
-    return image.regionSizes(into).isOversized(bytes, from.flow().keys() + into.flow().keys());
+    long bytes = (source.sizeMib() + target.sizeMib() + 2) << 20;
+    return image.regionSizes(target).isOversized(bytes, source.flow().keys() + target.flow().keys());
   }
 
-  private @Nullable RegionInfo neighbor(Planning planning, RegionInfo region) {
+  private @Nullable RegionInfo selectTarget(Planning planning, RegionInfo region) {
     RegionImage regions = planning.image().regions();
-    RegionInfo next = usable(planning, region, regions.tree().after(region));
+    RegionInfo next = validTarget(planning, region, regions.tree().after(region));
     RegionInfo previous =
         planning.schedule().enableOneWayMerge()
             ? null
-            : usable(planning, region, regions.tree().before(region));
+            : validTarget(planning, region, regions.tree().before(region));
     if (next == null || (previous != null && previous.sizeMib() < next.sizeMib())) {
       return previous;
     }
     return next;
   }
 
-  private @Nullable RegionInfo usable(
+  private @Nullable RegionInfo validTarget(
       Planning planning, RegionInfo region, @Nullable RegionInfo target) {
     return target != null
             && !RegionMerge.isBoundaryBetween(planning, region, target)
@@ -138,7 +138,7 @@ public final class MergeChecker {
             && !wouldSplitAgain(planning.image(), region, target)
             && !splitNanos.containsKey(target.id())
             && !planning.isHot(target)
-            && !RegionMerge.burdensLeavingStore(planning, region, target)
+            && !RegionMerge.addsPeerToOfflineStore(planning, region, target)
             && RegionMerge.isMergeable(planning, target)
         ? target
         : null;

@@ -29,43 +29,43 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
   /** Counts the missing replicas for a store, assuming that adding missing peers is enabled. */
   public static MissingReplicas of(StoreInfo store, Planning planning) {
     ClusterImage image = planning.image();
-    if (StoreFilters.lastingPeerTarget(planning, store) != null) {
+    if (StoreFilters.permanentPeerTarget(planning, store) != null) {
       return NONE;
     }
     RuleSet rules =
-        planning.byRules() ? planning.rules() : RuleSet.ofConfig(image.config().replication());
-    List<RegionInfo> lacking = new ArrayList<>();
+        planning.usesPlacementRules() ? planning.rules() : RuleSet.ofConfig(image.config().replication());
+    List<RegionInfo> underReplicated = new ArrayList<>();
     RegionTree tree = image.regions().tree();
     tree.forEach(
         Bytes.EMPTY,
         region -> {
-          if (needs(store, region, rules.of(region), planning)) {
-            lacking.add(region);
+          if (needsVoterOn(store, region, rules.of(region), planning)) {
+            underReplicated.add(region);
           }
           return true;
         });
-    int repairable = (int) lacking.stream().filter(region -> hasQuorum(region, image)).count();
-    return new MissingReplicas(repairable, lacking.size() - repairable);
+    int repairable = (int) underReplicated.stream().filter(region -> hasQuorum(region, image)).count();
+    return new MissingReplicas(repairable, underReplicated.size() - repairable);
   }
 
-  private static boolean needs(
+  private static boolean needsVoterOn(
       StoreInfo store, RegionInfo region, List<PlacementRule> rules, Planning planning) {
     ClusterImage image = planning.image();
-    int wanted = 0;
+    int expected = 0;
     for (PlacementRule rule : rules) {
-      wanted += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
+      expected += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
     }
     List<Peer> voters = region.voters();
     List<StoreInfo> kept = keptVoters(voters, image);
-    if (kept.size() == voters.size() && voters.size() >= wanted) {
+    if (kept.size() == voters.size() && voters.size() >= expected) {
       return false;
     }
     if (kept.stream().anyMatch(voter -> voter.id() == store.id())) {
       // Any surplus here includes a voter on a destroyed store, which still counts toward the
       // quorum until it is removed.
-      return voters.size() > wanted;
+      return voters.size() > expected;
     }
-    return !DryRun.without(
+    return !DryRun.simulateWithout(
             planning,
             region,
             peer -> kept.stream().noneMatch(voter -> voter.id() == peer.getStoreId()),

@@ -43,7 +43,7 @@ public final class RegionMerge {
     byte[] start = first.startKey();
     byte[] end = second.endKey();
     return !planning.labels().boundariesWithin(start, end).isEmpty()
-        || (planning.byRules() && !planning.rules().boundariesWithin(start, end).isEmpty())
+        || (planning.usesPlacementRules() && !planning.rules().boundariesWithin(start, end).isEmpty())
         || isTableBoundary(planning, first, second);
   }
 
@@ -55,10 +55,10 @@ public final class RegionMerge {
   }
 
   /** Whether merging would add peers to a store that is being removed, only to move them again. */
-  public static boolean burdensLeavingStore(Planning planning, RegionInfo from, RegionInfo into) {
-    for (Peer peer : into.peers()) {
+  public static boolean addsPeerToOfflineStore(Planning planning, RegionInfo source, RegionInfo target) {
+    for (Peer peer : target.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
-      if (from.peerOnStore(peer.getStoreId()) == null && (store == null || !store.isUp())) {
+      if (source.peerOnStore(peer.getStoreId()) == null && (store == null || !store.isUp())) {
         return true;
       }
     }
@@ -66,20 +66,20 @@ public final class RegionMerge {
   }
 
   public static Proposal merge(
-      Planning planning, String description, OperatorKind kind, RegionInfo from, RegionInfo into) {
+      Planning planning, String description, OperatorKind kind, RegionInfo source, RegionInfo target) {
     List<OperatorStep> steps = new ArrayList<>();
-    Map<Long, Boolean> wanted = learners(into);
-    if (!learners(from).equals(wanted)) {
-      OperatorBuilder builder = planning.plan(description, kind, from);
-      wanted.forEach((store, learner) -> {
+    Map<Long, Boolean> targetRoles = learners(target);
+    if (!learners(source).equals(targetRoles)) {
+      OperatorBuilder builder = planning.plan(description, kind, source);
+      targetRoles.forEach((store, learner) -> {
         if (learner) {
           builder.addLearner(store);
         } else {
           builder.addVoter(store);
         }
       });
-      for (Peer peer : from.peers()) {
-        if (!wanted.containsKey(peer.getStoreId())) {
+      for (Peer peer : source.peers()) {
+        if (!targetRoles.containsKey(peer.getStoreId())) {
           builder.remove(peer.getStoreId());
         }
       }
@@ -89,12 +89,12 @@ public final class RegionMerge {
       }
       steps.addAll(match.steps());
     }
-    steps.add(new OperatorStep.MergeRegion(from.meta(), into.meta(), false));
-    OperatorStep passive = new OperatorStep.MergeRegion(from.meta(), into.meta(), true);
-    return Proposal.together(
+    steps.add(new OperatorStep.MergeRegion(source.meta(), target.meta(), false));
+    OperatorStep passive = new OperatorStep.MergeRegion(source.meta(), target.meta(), true);
+    return Proposal.ofGroup(
         List.of(
-            new Operator(description, kind, from, steps),
-            new Operator(description, kind, into, List.of(passive))));
+            new Operator(description, kind, source, steps),
+            new Operator(description, kind, target, List.of(passive))));
   }
 
   /**

@@ -79,10 +79,10 @@ public final class ReplicaChecker {
   }
 
   private static Proposal replace(Planning planning, RegionInfo region, Peer old, String status) {
-    int wanted = planning.image().config().replication().maxReplicas();
-    boolean surplus = RegionInfo.isLearner(old) || region.voters().size() > wanted;
+    int maxReplicas = planning.image().config().replication().maxReplicas();
+    boolean surplus = RegionInfo.isLearner(old) || region.voters().size() > maxReplicas;
     if (surplus) {
-      return of(
+      return proposeOrBlock(
           planning
               .plan("remove-extra-" + status + "-replica", OperatorKind.REPLICA, region)
               .remove(old.getStoreId())
@@ -90,23 +90,23 @@ public final class ReplicaChecker {
           "cannot remove the peer");
     }
     Function<StoreInfo, OperatorBuilder> move =
-        mover(planning, "replace-" + status + "-replica", region, old);
+        moveBuilder(planning, "replace-" + status + "-replica", region, old);
     Peer spare = spareLearner(planning, region);
     StoreInfo spareStore = spare == null ? null : planning.image().store(spare.getStoreId());
-    StoreSelector.Choice place =
+    StoreSelector.Choice choice =
         spareStore == null
-            ? places(planning, region)
-                .toAdd(
+            ? storeSelector(planning, region)
+                .selectToAdd(
                     Locations.storesOf(planning.image(), region, old.getStoreId()),
                     store -> move.apply(store).isFeasible())
             : StoreSelector.Choice.of(spareStore);
-    StoreInfo target = place.store();
+    StoreInfo target = choice.store();
     return target == null
-        ? Proposal.blocked(place.obstacle())
-        : of(move.apply(target).build(), "no peer id is available, or no peer can become leader");
+        ? Proposal.blocked(choice.reason())
+        : proposeOrBlock(move.apply(target).build(), "no peer id is available, or no peer can become leader");
   }
 
-  private static Function<StoreInfo, OperatorBuilder> mover(
+  private static Function<StoreInfo, OperatorBuilder> moveBuilder(
       Planning planning, String description, RegionInfo region, Peer old) {
     return store ->
         planning
@@ -115,11 +115,11 @@ public final class ReplicaChecker {
             .vacate(old.getStoreId());
   }
 
-  private static Proposal of(@Nullable Operator operator, String otherwise) {
-    return operator == null ? Proposal.blocked(otherwise) : Proposal.of(operator);
+  private static Proposal proposeOrBlock(@Nullable Operator operator, String blockReason) {
+    return operator == null ? Proposal.blocked(blockReason) : Proposal.of(operator);
   }
 
-  static StoreSelector places(Planning planning, RegionInfo region) {
+  static StoreSelector storeSelector(Planning planning, RegionInfo region) {
     ReplicationConfig replication = planning.image().config().replication();
     return new StoreSelector(
         planning,
@@ -136,7 +136,7 @@ public final class ReplicaChecker {
       if (store != null
           && store.isUp()
           && !store.isTiFlash()
-          && planning.image().works(region, learner)) {
+          && planning.image().isHealthy(region, learner)) {
         return learner;
       }
     }
@@ -144,26 +144,26 @@ public final class ReplicaChecker {
   }
 
   static Proposal checkMissing(Planning planning, RegionInfo region) {
-    int wanted = planning.image().config().replication().maxReplicas();
-    if (region.voters().size() >= wanted) {
+    int maxReplicas = planning.image().config().replication().maxReplicas();
+    if (region.voters().size() >= maxReplicas) {
       return Proposal.nothing("no peer is missing");
     }
     Peer spare = spareLearner(planning, region);
     if (spare != null) {
-      return of(
+      return proposeOrBlock(
           planning
               .plan("promote-learner", OperatorKind.REPLICA, region)
               .addVoter(spare.getStoreId())
               .build(),
           "learner cannot be promoted");
     }
-    StoreSelector.Choice place =
-        places(planning, region).toAdd(Locations.storesOf(planning.image(), region, 0));
-    StoreInfo target = place.store();
+    StoreSelector.Choice choice =
+        storeSelector(planning, region).selectToAdd(Locations.storesOf(planning.image(), region, 0));
+    StoreInfo target = choice.store();
     if (target == null) {
-      return Proposal.blocked(place.obstacle());
+      return Proposal.blocked(choice.reason());
     }
-    return of(
+    return proposeOrBlock(
         planning
             .plan("make-up-replica", OperatorKind.REPLICA, region)
             .addVoter(target.id())
@@ -172,15 +172,15 @@ public final class ReplicaChecker {
   }
 
   private static Proposal checkExtra(Planning planning, RegionInfo region) {
-    int wanted = planning.image().config().replication().maxReplicas();
+    int maxReplicas = planning.image().config().replication().maxReplicas();
     Peer spare = spareLearner(planning, region);
-    if (region.voters().size() <= wanted && (spare == null || region.voters().size() < wanted)) {
+    if (region.voters().size() <= maxReplicas && (spare == null || region.voters().size() < maxReplicas)) {
       return Proposal.nothing("region has no extra peer");
     }
     Peer worst = spare == null ? worstPeer(planning.image(), region, true) : spare;
     return worst == null
         ? Proposal.nothing("no peer can be removed")
-        : of(
+        : proposeOrBlock(
             planning
                 .plan("remove-extra-replica", OperatorKind.REPLICA, region)
                 .remove(worst.getStoreId())
@@ -190,10 +190,10 @@ public final class ReplicaChecker {
 
   /** The least isolated voter. Ties go to the one on the fullest store. */
   private static @Nullable Peer worstPeer(
-      ClusterImage image, RegionInfo region, boolean spareLeader) {
+      ClusterImage image, RegionInfo region, boolean excludeLeader) {
     List<String> labels = image.config().replication().locationLabels();
     List<Peer> candidates = new ArrayList<>(region.voters());
-    candidates.removeIf(peer -> spareLeader && peer.getStoreId() == region.leaderStoreId());
+    candidates.removeIf(peer -> excludeLeader && peer.getStoreId() == region.leaderStoreId());
     Peer worst = null;
     double worstScore = 0;
     double worstLoad = 0;
@@ -203,7 +203,7 @@ public final class ReplicaChecker {
         return peer;
       }
       double score =
-          image.works(region, peer)
+          image.isHealthy(region, peer)
               ? Locations.distinctScore(
                   labels, Locations.storesOf(image, region, store.id()), store)
               : -1;
@@ -227,21 +227,21 @@ public final class ReplicaChecker {
     if (worst == null) {
       return Proposal.nothing("region has no voter");
     }
-    StoreInfo now = image.store(worst.getStoreId());
-    if (now == null) {
+    StoreInfo currentStore = image.store(worst.getStoreId());
+    if (currentStore == null) {
       return Proposal.nothing("no other store can accept a peer");
     }
     Function<StoreInfo, OperatorBuilder> move =
-        mover(planning, "move-to-better-location", region, worst);
+        moveBuilder(planning, "move-to-better-location", region, worst);
     StoreInfo target =
-        places(planning, region)
-            .toImprove(
+        storeSelector(planning, region)
+            .selectToImprove(
                 Locations.storesOf(image, region, worst.getStoreId()),
-                now,
+                currentStore,
                 store -> move.apply(store).isFeasible())
             .store();
     return target == null
         ? Proposal.nothing("no better location is available now")
-        : of(move.apply(target).build(), "no peer id is available");
+        : proposeOrBlock(move.apply(target).build(), "no peer id is available");
   }
 }

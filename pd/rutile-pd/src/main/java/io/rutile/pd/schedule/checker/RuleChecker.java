@@ -42,7 +42,7 @@ public final class RuleChecker {
     if (region.leader() == null) {
       return Proposal.nothing("region has no leader");
     }
-    if (isInPlace(planning, region)) {
+    if (isTriviallySatisfied(planning, region)) {
       return Proposal.nothing("region satisfies its rule");
     }
     RuleChecker checker = new RuleChecker(planning, region);
@@ -57,7 +57,7 @@ public final class RuleChecker {
   }
 
   /** A fast path that avoids a fit in the common case: one voter rule, with nothing to improve. */
-  private static boolean isInPlace(Planning planning, RegionInfo region) {
+  private static boolean isTriviallySatisfied(Planning planning, RegionInfo region) {
     List<PlacementRule> rules = planning.rules().of(region);
     if (rules.size() != 1 || !region.isHealthy()) {
       return false;
@@ -68,7 +68,7 @@ public final class RuleChecker {
     }
     for (Peer peer : region.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
-      if (store == null || !store.isUp() || RegionInfo.isLearner(peer) || !rule.admits(store)) {
+      if (store == null || !store.isUp() || RegionInfo.isLearner(peer) || !rule.matchesStore(store)) {
         return false;
       }
     }
@@ -96,10 +96,10 @@ public final class RuleChecker {
           : Proposal.blocked("enable-make-up-replica is off");
     }
     for (Peer peer : ruleFit.peers()) {
-      if (config.enableRemoveDownReplica() && isDead(peer)) {
+      if (config.enableRemoveDownReplica() && isDown(peer)) {
         return replace(ruleFit, peer, "down");
       }
-      if (config.enableReplaceOfflineReplica() && isLeaving(peer)) {
+      if (config.enableReplaceOfflineReplica() && isOffline(peer)) {
         return replace(ruleFit, peer, "offline");
       }
     }
@@ -118,7 +118,7 @@ public final class RuleChecker {
    * Whether the peer is down and due for replacement. It uses the store's down time, because a new
    * region leader resets the peer's down time.
    */
-  private boolean isDead(Peer peer) {
+  private boolean isDown(Peer peer) {
     StoreInfo store = planning.image().store(peer.getStoreId());
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();
     if (store == null || store.silentNanos(planning.image().nowNanos()) < maxDown) {
@@ -127,46 +127,46 @@ public final class RuleChecker {
     return region.isDown(peer.getId());
   }
 
-  private boolean isLeaving(Peer peer) {
+  private boolean isOffline(Peer peer) {
     StoreInfo store = planning.image().store(peer.getStoreId());
     return store != null && !store.isUp();
   }
 
-  private static Proposal of(@Nullable Operator operator, String otherwise) {
-    return operator == null ? Proposal.blocked(otherwise) : Proposal.of(operator);
+  private static Proposal proposeOrBlock(@Nullable Operator operator, String blockReason) {
+    return operator == null ? Proposal.blocked(blockReason) : Proposal.of(operator);
   }
 
   private OperatorBuilder plan(String description) {
     return planning.plan(description, OperatorKind.REPLICA, region);
   }
 
-  private static OperatorBuilder put(OperatorBuilder builder, RuleRole role, long store) {
+  private static OperatorBuilder addWithRole(OperatorBuilder builder, RuleRole role, long store) {
     return role == RuleRole.LEARNER ? builder.addLearner(store) : builder.addVoter(store);
   }
 
   private Proposal addPeer(RuleFit ruleFit) {
-    StoreSelector.Choice place = places(ruleFit.rule()).toAdd(storesOf(ruleFit, 0));
-    StoreInfo target = place.store();
+    StoreSelector.Choice choice = storeSelector(ruleFit.rule()).selectToAdd(storesOf(ruleFit, 0));
+    StoreInfo target = choice.store();
     if (target == null) {
-      Proposal blocked = Proposal.blocked(place.obstacle());
+      Proposal blocked = Proposal.blocked(choice.reason());
       // A dry run asks whether the peer itself can be added, and a store freed by a swap may be
       // unsuitable for it.
-      return place.waits() || planning.dryRun() != null
+      return choice.retryable() || planning.dryRun() != null
           ? blocked
-          : blocked.or(() -> makeRoom(ruleFit.rule()));
+          : blocked.or(() -> swapToFreeStore(ruleFit.rule()));
     }
-    return of(
-        put(plan("add-rule-peer"), ruleFit.rule().role(), target.id()).build(),
+    return proposeOrBlock(
+        addWithRole(plan("add-rule-peer"), ruleFit.rule().role(), target.id()).build(),
         "no peer id is available");
   }
 
   /** Moves another rule's peer away from a store that this rule needs for its missing peer. */
-  private Proposal makeRoom(PlacementRule rule) {
+  private Proposal swapToFreeStore(PlacementRule rule) {
     for (Peer peer : region.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
       RuleFit occupant = fit.of(peer.getId());
       if (store != null
-          && rule.admits(store)
+          && rule.matchesStore(store)
           && occupant != null
           && occupant.rule() != rule
           && occupant.isSatisfied()) {
@@ -179,9 +179,9 @@ public final class RuleChecker {
     return Proposal.nothing("no store can accept a peer of " + rule);
   }
 
-  private StoreSelector places(PlacementRule rule) {
+  private StoreSelector storeSelector(PlacementRule rule) {
     return new StoreSelector(
-        planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
+        planning, region, rule.locationLabels(), rule.isolationLevel(), rule::matchesStore);
   }
 
   private List<StoreInfo> storesOf(RuleFit ruleFit, long except) {
@@ -199,32 +199,32 @@ public final class RuleChecker {
     PlacementRule rule = ruleFit.rule();
     Peer spare = spareOrphan(rule);
     if (spare != null) {
-      return of(
-          put(plan("replace-" + status + "-peer-with-orphan-peer"), rule.role(), spare.getStoreId())
+      return proposeOrBlock(
+          addWithRole(plan("replace-" + status + "-peer-with-orphan-peer"), rule.role(), spare.getStoreId())
               .remove(old.getStoreId())
               .build(),
           "the orphan peer cannot replace the peer on store " + old.getStoreId());
     }
     Function<StoreInfo, OperatorBuilder> move =
         store -> move("replace-rule-" + status + "-peer", rule, old.getStoreId(), store);
-    StoreSelector.Choice place =
-        places(rule)
-            .toAdd(storesOf(ruleFit, old.getStoreId()), store -> move.apply(store).isFeasible());
-    StoreInfo target = place.store();
+    StoreSelector.Choice choice =
+        storeSelector(rule)
+            .selectToAdd(storesOf(ruleFit, old.getStoreId()), store -> move.apply(store).isFeasible());
+    StoreInfo target = choice.store();
     return target == null
-        ? Proposal.blocked(place.obstacle())
-        : of(move.apply(target).build(), "no peer id is available");
+        ? Proposal.blocked(choice.reason())
+        : proposeOrBlock(move.apply(target).build(), "no peer id is available");
   }
 
   private OperatorBuilder move(String description, PlacementRule rule, long from, StoreInfo to) {
-    return put(plan(description), rule.role(), to.id()).vacate(from);
+    return addWithRole(plan(description), rule.role(), to.id()).vacate(from);
   }
 
   /** A healthy orphan peer that could satisfy this rule. */
   private @Nullable Peer spareOrphan(PlacementRule rule) {
     for (Peer peer : fit.orphans()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
-      if (store != null && works(peer) && rule.admits(store)) {
+      if (store != null && isHealthy(peer) && rule.matchesStore(store)) {
         return peer;
       }
     }
@@ -234,26 +234,26 @@ public final class RuleChecker {
   private Proposal fixRole(PlacementRule rule, Peer peer) {
     long store = peer.getStoreId();
     if (RegionInfo.isLearner(peer)) {
-      return of(plan("fix-peer-role").addVoter(store).build(), "learner cannot be promoted");
+      return proposeOrBlock(plan("fix-peer-role").addVoter(store).build(), "learner cannot be promoted");
     }
     if (rule.role() == RuleRole.LEADER && store != region.leaderStoreId()) {
-      return works(peer) && planning.mayLead(region, store)
-          ? of(plan("fix-leader-role").leader(store).build(), "cannot transfer the leader")
+      return isHealthy(peer) && planning.mayLead(region, store)
+          ? proposeOrBlock(plan("fix-leader-role").leader(store).build(), "cannot transfer the leader")
           : Proposal.nothing("store " + store + " cannot become leader now");
     }
     if (rule.role() == RuleRole.FOLLOWER && store == region.leaderStoreId()) {
-      return of(plan("fix-follower-role").evictLeader().build(), "no other peer can become leader");
+      return proposeOrBlock(plan("fix-follower-role").evictLeader().build(), "no other peer can become leader");
     }
     if (rule.role() == RuleRole.LEARNER) {
-      return othersAreComplete(rule)
-          ? of(
+      return otherRulesHaveAllPeers(rule)
+          ? proposeOrBlock(
               plan("fix-demote-voter").addLearner(store).build(), "no other peer can become leader")
           : Proposal.nothing("a voter is not demoted until the other rules are satisfied");
     }
     return Proposal.nothing("peer roles match the rules");
   }
 
-  private boolean othersAreComplete(PlacementRule rule) {
+  private boolean otherRulesHaveAllPeers(PlacementRule rule) {
     return fit.ruleFits().stream()
         .allMatch(other -> other.rule() == rule || other.peers().size() == other.rule().count());
   }
@@ -265,37 +265,37 @@ public final class RuleChecker {
         || Locations.isSpreadOut(rule.locationLabels(), planning.image(), region)) {
       return Proposal.nothing("no better location is available");
     }
-    StoreInfo worst = nearest(ruleFit);
+    StoreInfo worst = leastIsolatedStore(ruleFit);
     if (worst == null) {
       return Proposal.nothing("no peer can be moved from its store now");
     }
     Function<StoreInfo, OperatorBuilder> move =
         store -> move("move-to-better-location", rule, worst.id(), store);
     StoreInfo target =
-        places(rule)
-            .toImprove(inTheSameRole(rule, worst), worst, store -> move.apply(store).isFeasible())
+        storeSelector(rule)
+            .selectToImprove(storesWithSameRole(rule, worst), worst, store -> move.apply(store).isFeasible())
             .store();
     return target == null
         ? Proposal.nothing("no better location is available now")
-        : of(move.apply(target).build(), "no peer id is available");
+        : proposeOrBlock(move.apply(target).build(), "no peer id is available");
   }
 
   /**
    * The fullest of the rule's least isolated stores, or null if none of them can lose a peer now.
    */
-  private @Nullable StoreInfo nearest(RuleFit ruleFit) {
+  private @Nullable StoreInfo leastIsolatedStore(RuleFit ruleFit) {
     List<String> labels = ruleFit.rule().locationLabels();
     List<StoreInfo> stores = storesOf(ruleFit, 0);
-    double least = Double.MAX_VALUE;
+    double minScore = Double.MAX_VALUE;
     for (StoreInfo store : stores) {
-      least = Math.min(least, Locations.distinctScore(labels, stores, store));
+      minScore = Math.min(minScore, Locations.distinctScore(labels, stores, store));
     }
     StoreInfo fullest = null;
     for (StoreInfo store : stores) {
-      if (Locations.distinctScore(labels, stores, store) == least
+      if (Locations.distinctScore(labels, stores, store) == minScore
           && StoreFilters.transientPeerSource(planning, store) == null
           && (fullest == null
-              || places(ruleFit.rule()).load(store) > places(ruleFit.rule()).load(fullest))) {
+              || storeSelector(ruleFit.rule()).load(store) > storeSelector(ruleFit.rule()).load(fullest))) {
         fullest = store;
       }
     }
@@ -303,13 +303,13 @@ public final class RuleChecker {
   }
 
   /** The region's stores that match this rule, or another with the same role. */
-  private List<StoreInfo> inTheSameRole(PlacementRule rule, StoreInfo except) {
+  private List<StoreInfo> storesWithSameRole(PlacementRule rule, StoreInfo except) {
     List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : Locations.storesOf(planning.image(), region, except.id())) {
       boolean sameEngine = store.label("engine").equals(except.label("engine"));
       if (sameEngine
           && fit.ruleFits().stream()
-              .anyMatch(one -> one.rule().role() == rule.role() && one.rule().admits(store))) {
+              .anyMatch(other -> other.rule().role() == rule.role() && other.rule().matchesStore(store))) {
         stores.add(store);
       }
     }
@@ -323,23 +323,23 @@ public final class RuleChecker {
     if (!planning.schedule().enableRemoveExtraReplica()) {
       return Proposal.nothing("enable-remove-extra-replica is off");
     }
-    boolean served = true;
+    boolean allSatisfied = true;
     for (RuleFit ruleFit : fit.ruleFits()) {
-      served &= ruleFit.isSatisfied() && ruleFit.peers().stream().allMatch(this::works);
+      allSatisfied &= ruleFit.isSatisfied() && ruleFit.peers().stream().allMatch(this::isHealthy);
     }
     for (Peer orphan : fit.orphans()) {
-      boolean expendable = served || (fit.orphans().size() > 1 && !works(orphan));
-      if (expendable && orphan.getStoreId() != region.leaderStoreId()) {
-        return of(
-            plan(served ? "remove-orphan-peer" : "remove-unhealthy-orphan-peer")
+      boolean removable = allSatisfied || (fit.orphans().size() > 1 && !isHealthy(orphan));
+      if (removable && orphan.getStoreId() != region.leaderStoreId()) {
+        return proposeOrBlock(
+            plan(allSatisfied ? "remove-orphan-peer" : "remove-unhealthy-orphan-peer")
                 .remove(orphan.getStoreId())
                 .build(),
             "cannot remove the peer");
       }
     }
     for (Peer orphan : fit.orphans()) {
-      if (served && orphan.getStoreId() == region.leaderStoreId()) {
-        return of(
+      if (allSatisfied && orphan.getStoreId() == region.leaderStoreId()) {
+        return proposeOrBlock(
             plan("remove-orphan-peer").remove(orphan.getStoreId()).build(),
             "no peer can become leader");
       }
@@ -354,11 +354,11 @@ public final class RuleChecker {
       for (Peer peer : ruleFit.peers()) {
         Peer spare = planning.image().isLost(region, peer) ? spareOrphan(rule) : null;
         StoreInfo old = planning.image().store(peer.getStoreId());
-        StoreInfo place = spare == null ? null : planning.image().store(spare.getStoreId());
+        StoreInfo spareStore = spare == null ? null : planning.image().store(spare.getStoreId());
         List<StoreInfo> others = storesOf(ruleFit, peer.getStoreId());
         if (old != null
-            && place != null
-            && Locations.distinctScore(rule.locationLabels(), others, place)
+            && spareStore != null
+            && Locations.distinctScore(rule.locationLabels(), others, spareStore)
                 >= Locations.distinctScore(rule.locationLabels(), others, old)) {
           return replace(ruleFit, peer, "down");
         }
@@ -367,7 +367,7 @@ public final class RuleChecker {
     return Proposal.nothing("orphan peers are kept until all rules are satisfied");
   }
 
-  private boolean works(Peer peer) {
-    return planning.image().works(region, peer) && !isLeaving(peer);
+  private boolean isHealthy(Peer peer) {
+    return planning.image().isHealthy(region, peer) && !isOffline(peer);
   }
 }

@@ -19,7 +19,7 @@ public final class SplitChecker {
   public static Proposal check(Planning planning, RegionInfo region) {
     String description = "labeler-split-region";
     List<byte[]> keys = planning.labels().boundariesWithin(region.startKey(), region.endKey());
-    if (keys.isEmpty() && planning.byRules()) {
+    if (keys.isEmpty() && planning.usesPlacementRules()) {
       description = "rule-split-region";
       keys = planning.rules().boundariesWithin(region.startKey(), region.endKey());
     }
@@ -27,7 +27,7 @@ public final class SplitChecker {
       return Proposal.nothing("region spans no rule or label boundary");
     }
     OperatorStep split =
-        new OperatorStep.SplitInto(
+        new OperatorStep.Split(
             region.startKey(), region.endKey(), CheckPolicy.USEKEY, List.copyOf(keys));
     return Proposal.of(new Operator(description, OperatorKind.SPLIT, region, List.of(split)));
   }

@@ -18,36 +18,36 @@ import org.jspecify.annotations.Nullable;
  *
  * @param labels location labels, the widest first
  * @param isolationLevel the label at which all peers must be isolated; empty for none
- * @param admits the filter for candidate stores
+ * @param filter the filter for candidate stores
  */
 record StoreSelector(
     Planning planning,
     RegionInfo region,
     List<String> labels,
     String isolationLevel,
-    Predicate<StoreInfo> admits) {
+    Predicate<StoreInfo> filter) {
   /**
    * The result of a selection.
    *
    * @param store the selected store, or null if none is available now
-   * @param waits whether one of the best-isolated stores can take the peer soon
-   * @param obstacle why no store was selected; empty if one was
+   * @param retryable whether one of the best-isolated stores can take the peer soon
+   * @param reason why no store was selected; empty if one was
    */
-  record Choice(@Nullable StoreInfo store, boolean waits, String obstacle) {
+  record Choice(@Nullable StoreInfo store, boolean retryable, String reason) {
     static Choice of(StoreInfo store) {
       return new Choice(store, false, "");
     }
 
-    static Choice none(String obstacle) {
-      return new Choice(null, false, obstacle);
+    static Choice none(String reason) {
+      return new Choice(null, false, reason);
     }
 
-    static Choice later(String obstacle) {
-      return new Choice(null, true, obstacle);
+    static Choice retryLater(String reason) {
+      return new Choice(null, true, reason);
     }
 
     boolean isNone() {
-      return store == null && !waits;
+      return store == null && !retryable;
     }
   }
 
@@ -56,8 +56,8 @@ record StoreSelector(
    *
    * @param others the stores to be isolated from
    */
-  Choice toAdd(List<StoreInfo> others) {
-    return toAdd(others, _ -> true);
+  Choice selectToAdd(List<StoreInfo> others) {
+    return selectToAdd(others, _ -> true);
   }
 
   /**
@@ -65,77 +65,77 @@ record StoreSelector(
    *
    * @param feasible whether the operator can be built with the new peer on that store
    */
-  Choice toAdd(List<StoreInfo> others, Predicate<StoreInfo> feasible) {
-    return farther(others, -1, feasible);
+  Choice selectToAdd(List<StoreInfo> others, Predicate<StoreInfo> feasible) {
+    return selectBestIsolated(others, -1, feasible);
   }
 
-  /** Selects a store that is better isolated from the others than {@code present} is. */
-  Choice toImprove(List<StoreInfo> others, StoreInfo present, Predicate<StoreInfo> feasible) {
-    return intactOnly().farther(others, Locations.distinctScore(labels, others, present), feasible);
+  /** Selects a store that is better isolated from the others than {@code current} is. */
+  Choice selectToImprove(List<StoreInfo> others, StoreInfo current, Predicate<StoreInfo> feasible) {
+    return withoutCorruptStores().selectBestIsolated(others, Locations.distinctScore(labels, others, current), feasible);
   }
 
   /** Excludes stores with corrupt files, which accept no snapshot in those files' ranges. */
-  StoreSelector intactOnly() {
-    return only(store -> store.damagedRegions().isEmpty());
+  StoreSelector withoutCorruptStores() {
+    return withFilter(store -> store.corruptRegions().isEmpty());
   }
 
-  StoreSelector only(Predicate<StoreInfo> stores) {
-    return new StoreSelector(planning, region, labels, isolationLevel, admits.and(stores));
+  StoreSelector withFilter(Predicate<StoreInfo> stores) {
+    return new StoreSelector(planning, region, labels, isolationLevel, filter.and(stores));
   }
 
   /** Whether the store's labels allow a peer there, given those on the other stores. */
   private boolean allows(List<StoreInfo> others, StoreInfo store) {
     Predicate<StoreInfo> dryRun = planning.dryRun();
     return (dryRun == null || dryRun.test(store))
-        && admits.test(store)
+        && filter.test(store)
         && Locations.isIsolated(labels, isolationLevel, others, store);
   }
 
-  private Choice farther(List<StoreInfo> others, double than, Predicate<StoreInfo> feasible) {
+  private Choice selectBestIsolated(List<StoreInfo> others, double minScore, Predicate<StoreInfo> feasible) {
     List<StoreInfo> best = new ArrayList<>();
-    double farthest = than;
-    String obstacle = "no store without a replica of the region matches its placement rule";
+    double bestScore = minScore;
+    String reason = "no store without a replica of the region matches its placement rule";
     for (StoreInfo store : planning.image().liveStores()) {
       if (region.peerOnStore(store.id()) != null || !allows(others, store)) {
         continue;
       }
-      String unfit = StoreFilters.lastingPeerTarget(planning, store);
-      if (unfit != null) {
-        obstacle = on(store, unfit);
+      String filterReason = StoreFilters.permanentPeerTarget(planning, store);
+      if (filterReason != null) {
+        reason = storeReason(store, filterReason);
         continue;
       }
-      double distance = Locations.distinctScore(labels, others, store);
-      if (distance > farthest) {
+      double score = Locations.distinctScore(labels, others, store);
+      if (score > bestScore) {
         best.clear();
-        farthest = distance;
+        bestScore = score;
       }
-      if (distance == farthest && distance > than) {
+      if (score == bestScore && score > minScore) {
         best.add(store);
       }
     }
-    return best.isEmpty() ? Choice.none(obstacle) : emptiest(best, feasible);
+    return best.isEmpty() ? Choice.none(reason) : selectEmptiest(best, feasible);
   }
 
-  private Choice emptiest(List<StoreInfo> stores, Predicate<StoreInfo> feasible) {
+  private Choice selectEmptiest(List<StoreInfo> stores, Predicate<StoreInfo> feasible) {
     StoreInfo emptiest = null;
-    String obstacle = "";
+    String reason = "";
     for (StoreInfo store : stores) {
-      String unfit = StoreFilters.peerTarget(planning, store);
-      if (unfit != null) {
-        obstacle = on(store, unfit);
+      String filterReason = StoreFilters.peerTarget(planning, store);
+      if (filterReason != null) {
+        reason = storeReason(store, filterReason);
       } else if (emptiest == null || load(store) < load(emptiest)) {
         if (feasible.test(store)) {
           emptiest = store;
         } else {
-          obstacle = on(store, "neither it nor a remaining voter may become leader");
+          reason = storeReason(store, "neither it nor a remaining voter may become leader");
         }
       }
     }
-    return emptiest == null ? Choice.later(obstacle) : Choice.of(emptiest);
+    return emptiest == null ? Choice.retryLater(reason) : Choice.of(emptiest);
   }
 
-  private static String on(StoreInfo store, String obstacle) {
-    return "store " + store.id() + " cannot take the replica: " + obstacle;
+  private static String storeReason(StoreInfo store, String reason) {
+    return "store " + store.id() + " cannot take the replica: " + reason;
   }
 
   /** The store's region score. */

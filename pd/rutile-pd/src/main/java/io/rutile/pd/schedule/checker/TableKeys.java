@@ -18,7 +18,7 @@ final class TableKeys {
     } catch (CorruptionException e) {
       return 0;
     }
-    boolean ofTable = key.length > ID_LENGTH && key[0] == 't';
-    return ofTable ? Numbers.getLong(key, 1) ^ Long.MIN_VALUE : 0;
+    boolean isTableKey = key.length > ID_LENGTH && key[0] == 't';
+    return isTableKey ? Numbers.getLong(key, 1) ^ Long.MIN_VALUE : 0;
   }
 }

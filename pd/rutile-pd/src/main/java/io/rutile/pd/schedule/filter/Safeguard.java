@@ -35,7 +35,7 @@ public final class Safeguard {
   private Safeguard(Planning planning, RegionInfo region) {
     this.planning = planning;
     this.region = region;
-    this.fit = planning.byRules() ? planning.fit(region) : null;
+    this.fit = planning.usesPlacementRules() ? planning.fit(region) : null;
 
     this.replicated =
         fit == null
@@ -66,14 +66,14 @@ public final class Safeguard {
    * Whether moving the peer on {@code from} to {@code target} leaves the placement at least as
    * good.
    */
-  public boolean admits(long from, StoreInfo target) {
+  public boolean allowsMove(long from, StoreInfo target) {
     if (region.peerOnStore(target.id()) != null) {
       return false;
     }
-    return fit == null ? keepsDistance(from, target) : keepsFit(fit, from, target);
+    return fit == null ? keepsIsolation(from, target) : keepsFit(fit, from, target);
   }
 
-  private boolean keepsDistance(long from, StoreInfo target) {
+  private boolean keepsIsolation(long from, StoreInfo target) {
     ClusterImage image = planning.image();
     ReplicationConfig replication = image.config().replication();
     List<String> labels = replication.locationLabels();
@@ -84,7 +84,7 @@ public final class Safeguard {
         && Locations.isIsolated(labels, replication.isolationLevel(), others, target);
   }
 
-  private boolean keepsFit(RegionFit now, long from, StoreInfo target) {
+  private boolean keepsFit(RegionFit current, long from, StoreInfo target) {
     if (losesIsolation(from, target)) {
       return false;
     }
@@ -94,7 +94,7 @@ public final class Safeguard {
           peer.getStoreId() == from ? peer.toBuilder().setStoreId(target.id()).build() : peer);
     }
     long leader = region.leaderStoreId() == from ? target.id() : region.leaderStoreId();
-    return changed(peers, leader).compareTo(now) >= 0;
+    return refit(peers, leader).compareTo(current) >= 0;
   }
 
   /**
@@ -114,16 +114,16 @@ public final class Safeguard {
     return false;
   }
 
-  private RegionFit changed(List<Peer> peers, long leaderStore) {
+  private RegionFit refit(List<Peer> peers, long leaderStore) {
     return RegionFitter.fit(
         planning.rules().of(region), peers, leaderStore, planning.image()::store);
   }
 
   /** Whether the voter on that store may lead. */
-  public boolean admitsLeader(long store) {
+  public boolean allowsLeader(long store) {
     if (fit == null || fit.ruleFits().isEmpty() || store == region.leaderStoreId()) {
       return true;
     }
-    return changed(region.peers(), store).compareTo(fit) >= 0;
+    return refit(region.peers(), store).compareTo(fit) >= 0;
   }
 }

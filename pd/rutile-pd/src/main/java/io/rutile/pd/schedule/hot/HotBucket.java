@@ -27,7 +27,7 @@ public record HotBucket(
   }
 
   /** Whether the byte or key rates exceed the hot peer thresholds. Query rates are ignored. */
-  boolean isBusy() {
+  boolean isHot() {
     Load read = HotKind.READ.threshold();
     Load write = HotKind.WRITE.threshold();
     return readBytes > read.bytes()

@@ -19,12 +19,12 @@ import java.util.TreeMap;
  * <p>Owned by: the cluster loop.
  */
 public final class HotBuckets {
-  static final int DEGREE_MAX = 20;
+  static final int MAX_DEGREE = 20;
 
-  private static final Comparator<ByteString> KEYS = ByteString.unsignedLexicographicalComparator();
+  private static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
 
   /** The period assumed for a report that has none. */
-  private static final long PERIOD_MILLIS = 10_000;
+  private static final long DEFAULT_PERIOD_MILLIS = 10_000;
 
   /** The latest bucket for every key, by start key. They do not overlap. */
   private final TreeMap<byte[], HotBucket> byKey = new TreeMap<>(Bytes.ORDER);
@@ -40,9 +40,9 @@ public final class HotBuckets {
     List<HotBucket> reported = new ArrayList<>();
     for (int i = 0; i + 1 < buckets.getKeysCount(); i++) {
       HotBucket bucket = bucket(buckets, i);
-      int degree = inherited(bucket);
-      int changed = bucket.isBusy() ? degree + 1 : degree - 1;
-      reported.add(bucket.withDegree(Math.clamp(changed, -DEGREE_MAX, DEGREE_MAX)));
+      int degree = inheritedDegree(bucket);
+      int changed = bucket.isHot() ? degree + 1 : degree - 1;
+      reported.add(bucket.withDegree(Math.clamp(changed, -MAX_DEGREE, MAX_DEGREE)));
     }
     clear(reported.getFirst().startKey(), reported.getLast().endKey());
     reported.forEach(bucket -> byKey.put(bucket.startKey(), bucket));
@@ -51,8 +51,8 @@ public final class HotBuckets {
 
   private static boolean isOrdered(List<ByteString> keys) {
     for (int i = 1; i < keys.size(); i++) {
-      boolean endsAll = i == keys.size() - 1 && keys.get(i).isEmpty();
-      if (!endsAll && KEYS.compare(keys.get(i - 1), keys.get(i)) >= 0) {
+      boolean unbounded = i == keys.size() - 1 && keys.get(i).isEmpty();
+      if (!unbounded && KEY_ORDER.compare(keys.get(i - 1), keys.get(i)) >= 0) {
         return false;
       }
     }
@@ -61,7 +61,7 @@ public final class HotBuckets {
 
   private static HotBucket bucket(Buckets buckets, int index) {
     var stats = buckets.getStats();
-    long millis = buckets.getPeriodInMs() <= 0 ? PERIOD_MILLIS : buckets.getPeriodInMs();
+    long millis = buckets.getPeriodInMs() <= 0 ? DEFAULT_PERIOD_MILLIS : buckets.getPeriodInMs();
     return new HotBucket(
         buckets.getRegionId(),
         buckets.getKeys(index).toByteArray(),
@@ -73,11 +73,11 @@ public final class HotBuckets {
         perSecond(stats.getWriteKeysList(), index, millis));
   }
 
-  private static long perSecond(List<Long> counted, int index, long millis) {
-    return index < counted.size() ? counted.get(index) * 1000 / millis : 0;
+  private static long perSecond(List<Long> totals, int index, long millis) {
+    return index < totals.size() ? totals.get(index) * 1000 / millis : 0;
   }
 
-  private int inherited(HotBucket bucket) {
+  private int inheritedDegree(HotBucket bucket) {
     int degree = 0;
     for (HotBucket old : overlapping(bucket.startKey(), bucket.endKey())) {
       boolean hotter = old.degree() > 0 && old.degree() > degree;
@@ -124,7 +124,7 @@ public final class HotBuckets {
    *
    * @param regionIds the regions to include, or empty for all
    */
-  public Map<Long, List<HotBucket>> atLeast(long degree, Collection<Long> regionIds) {
+  public Map<Long, List<HotBucket>> withMinDegree(long degree, Collection<Long> regionIds) {
     Map<Long, List<HotBucket>> found = new TreeMap<>();
     for (long region : regionIds.isEmpty() ? byRegion.keySet() : regionIds) {
       List<HotBucket> hot =

@@ -56,9 +56,9 @@ public final class HotHistory {
   /**
    * Appends records.
    *
-   * @param keptDays how many days before today to keep
+   * @param retentionDays how many days before today to keep
    */
-  public void append(List<HotRecord> records, long nowMillis, long keptDays) {
+  public void append(List<HotRecord> records, long nowMillis, long retentionDays) {
     lock.lock();
     try {
       Files.createDirectories(directory);
@@ -69,7 +69,7 @@ public final class HotHistory {
             StandardOpenOption.CREATE,
             StandardOpenOption.APPEND);
       }
-      LocalDate oldest = day(nowMillis).minusDays(keptDays);
+      LocalDate oldest = day(nowMillis).minusDays(retentionDays);
       for (Path file : files()) {
         if (file.getFileName().toString().compareTo(oldest + SUFFIX) < 0) {
           Files.delete(file);
@@ -98,7 +98,7 @@ public final class HotHistory {
    * @param fromMillis the inclusive start, in wall-clock time
    * @param toMillis the inclusive end, in wall-clock time
    */
-  public Stream<HotRecord> find(long fromMillis, long toMillis, Predicate<HotRecord> wanted) {
+  public Stream<HotRecord> find(long fromMillis, long toMillis, Predicate<HotRecord> matcher) {
     String first = day(fromMillis) + SUFFIX;
     String last = day(toMillis) + SUFFIX;
     try {
@@ -110,7 +110,7 @@ public final class HotHistory {
           .<HotRecord>mapMulti(HotHistory::read)
           .filter(
               record -> record.updateMillis() >= fromMillis && record.updateMillis() <= toMillis)
-          .filter(wanted);
+          .filter(matcher);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot list hot region history in " + directory, e);
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * statistics, and is otherwise attributed to the region's leader.
  *
  * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs two
- * comparisons. On a store with many hot peers, the threshold rises to 80% of the {@value #TOP}th
+ * comparisons. On a store with many hot peers, the threshold rises to 80% of the {@value #TOP_N}th
  * highest load. A cached peer gains a degree with each hot report and loses one with each cold one,
  * and is evicted at zero. A peer that moves keeps its history.
  *
@@ -34,17 +34,17 @@ public final class HotPeers {
    * The maximum number of regions for each kind of traffic. A hot region takes more heap here than
    * in the region map.
    */
-  static final long REGIONS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
+  static final long MAX_REGIONS = Share.PD_METADATA.bytes() / (16 << 10);
 
-  private static final int TOP = 60;
-  private static final double TOP_SHARE = 0.8;
+  private static final int TOP_N = 60;
+  private static final double TOP_N_RATIO = 0.8;
   private static final int MAX_DEGREE = 1000;
 
   /** A peer is evicted after this many missed reports. */
   private static final int MISSED_REPORTS = 5;
 
-  private static final long NANOS = 1_000_000_000L;
-  private static final long SWEEP_NANOS = 10 * NANOS;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
+  private static final long SWEEP_NANOS = 10 * NANOS_PER_SECOND;
 
   private static final class Entry {
     private final RollingLoad window = new RollingLoad();
@@ -58,7 +58,7 @@ public final class HotPeers {
   /** The cache for reads or for writes. */
   private static final class Table {
     private final Map<Long, Map<Long, Entry>> byStore = new HashMap<>();
-    private final Map<Long, List<Long>> storesOf = new HashMap<>();
+    private final Map<Long, List<Long>> storesByRegion = new HashMap<>();
     private final Map<Long, Load> thresholds = new HashMap<>();
     private final Map<Long, RollingLoad> stores = new HashMap<>();
   }
@@ -85,7 +85,7 @@ public final class HotPeers {
   public void report(RegionInfo region, long nowNanos) {
     RegionFlow flow = region.flow();
     if (flow.intervalSeconds() <= 0) {
-      followRoles(region);
+      updateRoles(region);
       return;
     }
     Load written =
@@ -105,13 +105,13 @@ public final class HotPeers {
   /**
    * Updates the stores and roles of a region's hot peers, for a heartbeat that has no traffic rate.
    */
-  private void followRoles(RegionInfo region) {
+  private void updateRoles(RegionInfo region) {
     followMovedPeers(HotKind.WRITE, region);
     if (!reportsPeers.containsKey(region.leaderStoreId())) {
       followLeader(region);
     }
     for (Table table : tables.values()) {
-      for (long store : table.storesOf.getOrDefault(region.id(), List.of())) {
+      for (long store : table.storesByRegion.getOrDefault(region.id(), List.of())) {
         Entry entry = table.byStore.getOrDefault(store, Map.of()).get(region.id());
         Peer peer = region.peerOnStore(store);
         if (entry != null && peer != null) {
@@ -150,13 +150,13 @@ public final class HotPeers {
                 stats.getKeysWritten(),
                 Load.writeQueries(stats.getQueryStats())),
             seconds);
-    for (PeerStat one : stats.getPeerStatsList()) {
+    for (PeerStat peerStat : stats.getPeerStatsList()) {
       reportsPeers.put(store, Boolean.TRUE);
-      RegionInfo region = regions.apply(one.getRegionId());
+      RegionInfo region = regions.apply(peerStat.getRegionId());
       Peer peer = region == null ? null : region.peerOnStore(store);
       if (region != null && peer != null) {
         Load read =
-            new Load(one.getReadBytes(), one.getReadKeys(), Load.readQueries(one.getQueryStats()));
+            new Load(peerStat.getReadBytes(), peerStat.getReadKeys(), Load.readQueries(peerStat.getQueryStats()));
         followMovedPeers(HotKind.READ, region);
         update(HotKind.READ, region, peer, read, seconds, nowNanos);
       }
@@ -168,25 +168,25 @@ public final class HotPeers {
   }
 
   private void update(
-      HotKind kind, RegionInfo region, Peer peer, Load counted, long seconds, long nowNanos) {
+      HotKind kind, RegionInfo region, Peer peer, Load totals, long seconds, long nowNanos) {
     Table table = table(kind);
     Load threshold = table.thresholds.getOrDefault(peer.getStoreId(), kind.threshold());
     Map<Long, Entry> onStore = table.byStore.get(peer.getStoreId());
     Entry entry = onStore == null ? null : onStore.get(region.id());
-    boolean hotNow = counted.times(1.0 / seconds).reachesAny(threshold);
+    boolean hotNow = totals.times(1.0 / seconds).reachesAny(threshold);
     if (entry == null) {
       if (!hotNow
-          || !hasRoom(table, region, peer, counted.times(0.5 / seconds).reachesAny(threshold))) {
+          || !hasRoom(table, region, peer, totals.times(0.5 / seconds).reachesAny(threshold))) {
         return;
       }
-      entry = enter(table, region, peer);
+      entry = addEntry(table, region, peer);
     }
-    entry.window.add(counted, seconds);
+    entry.window.add(totals, seconds);
     Load load = entry.window.perSecond();
     boolean hot = load.reachesAny(threshold);
     int degree = entry.peer.degree() + (hot ? 1 : -1);
     if (degree <= 0) {
-      forget(table, region.id(), peer.getStoreId());
+      evict(table, region.id(), peer.getStoreId());
       return;
     }
     entry.peer =
@@ -206,29 +206,29 @@ public final class HotPeers {
    * table is reserved for regions with at least twice the threshold.
    */
   private static boolean hasRoom(Table table, RegionInfo region, Peer peer, boolean twiceAsHot) {
-    return table.storesOf.size() < (twiceAsHot ? REGIONS_MAX : REGIONS_MAX / 2)
-        || table.storesOf.containsKey(region.id())
-        || table.byStore.getOrDefault(peer.getStoreId(), Map.of()).size() < TOP;
+    return table.storesByRegion.size() < (twiceAsHot ? MAX_REGIONS : MAX_REGIONS / 2)
+        || table.storesByRegion.containsKey(region.id())
+        || table.byStore.getOrDefault(peer.getStoreId(), Map.of()).size() < TOP_N;
   }
 
-  private static Entry enter(Table table, RegionInfo region, Peer peer) {
+  private static Entry addEntry(Table table, RegionInfo region, Peer peer) {
     Entry entry =
         new Entry(new HotPeer(region.id(), peer.getStoreId(), false, false, 0, Load.NONE, 0, 0));
     table.byStore.computeIfAbsent(peer.getStoreId(), id -> new HashMap<>()).put(region.id(), entry);
-    table.storesOf.computeIfAbsent(region.id(), id -> new ArrayList<>(3)).add(peer.getStoreId());
+    table.storesByRegion.computeIfAbsent(region.id(), id -> new ArrayList<>(3)).add(peer.getStoreId());
     return entry;
   }
 
-  private static void forget(Table table, long regionId, long storeId) {
+  private static void evict(Table table, long regionId, long storeId) {
     Map<Long, Entry> onStore = table.byStore.get(storeId);
     if (onStore != null) {
       onStore.remove(regionId);
     }
-    List<Long> stores = table.storesOf.get(regionId);
+    List<Long> stores = table.storesByRegion.get(regionId);
     if (stores != null) {
       stores.remove(storeId);
       if (stores.isEmpty()) {
-        table.storesOf.remove(regionId);
+        table.storesByRegion.remove(regionId);
       }
     }
   }
@@ -236,7 +236,7 @@ public final class HotPeers {
   /** Moves the entries of stores that the region has left to stores that it has joined. */
   private void followMovedPeers(HotKind kind, RegionInfo region) {
     Table table = table(kind);
-    List<Long> stores = table.storesOf.get(region.id());
+    List<Long> stores = table.storesByRegion.get(region.id());
     if (stores == null) {
       return;
     }
@@ -257,7 +257,7 @@ public final class HotPeers {
    */
   private void followLeader(RegionInfo region) {
     Table table = table(HotKind.READ);
-    List<Long> stores = table.storesOf.get(region.id());
+    List<Long> stores = table.storesByRegion.get(region.id());
     if (stores == null) {
       return;
     }
@@ -272,10 +272,10 @@ public final class HotPeers {
   private static void move(Table table, long regionId, long from, @Nullable Peer to) {
     Map<Long, Entry> onStore = table.byStore.get(from);
     Entry entry = onStore == null ? null : onStore.get(regionId);
-    forget(table, regionId, from);
+    evict(table, regionId, from);
     if (entry != null && to != null) {
       table.byStore.computeIfAbsent(to.getStoreId(), id -> new HashMap<>()).put(regionId, entry);
-      table.storesOf.computeIfAbsent(regionId, id -> new ArrayList<>(3)).add(to.getStoreId());
+      table.storesByRegion.computeIfAbsent(regionId, id -> new ArrayList<>(3)).add(to.getStoreId());
     }
   }
 
@@ -288,31 +288,31 @@ public final class HotPeers {
     for (HotKind kind : HotKind.values()) {
       Table table = table(kind);
       for (Map.Entry<Long, Map<Long, Entry>> store : table.byStore.entrySet()) {
-        List<HotPeer> silent = new ArrayList<>();
+        List<HotPeer> expired = new ArrayList<>();
         for (Entry entry : store.getValue().values()) {
-          long allowed = entry.peer.intervalSeconds() * MISSED_REPORTS * NANOS;
+          long allowed = entry.peer.intervalSeconds() * MISSED_REPORTS * NANOS_PER_SECOND;
           if (nowNanos - entry.peer.reportedNanos() > allowed) {
-            silent.add(entry.peer);
+            expired.add(entry.peer);
           }
         }
-        silent.forEach(peer -> forget(table, peer.regionId(), store.getKey()));
+        expired.forEach(peer -> evict(table, peer.regionId(), store.getKey()));
         table.thresholds.put(store.getKey(), threshold(kind, store.getValue()));
       }
-      if (table.storesOf.size() >= REGIONS_MAX) {
-        table.byStore.keySet().forEach(store -> forgetCoolerHalf(kind, store));
+      if (table.storesByRegion.size() >= MAX_REGIONS) {
+        table.byStore.keySet().forEach(store -> evictColderHalf(kind, store));
       }
     }
   }
 
-  private void forgetCoolerHalf(HotKind kind, long storeId) {
+  private void evictColderHalf(HotKind kind, long storeId) {
     List<HotPeer> peers = onStore(kind, storeId);
     peers.stream()
-        .skip(Math.max(TOP, peers.size() / 2))
-        .forEach(peer -> forget(table(kind), peer.regionId(), storeId));
+        .skip(Math.max(TOP_N, peers.size() / 2))
+        .forEach(peer -> evict(table(kind), peer.regionId(), storeId));
   }
 
   private static Load threshold(HotKind kind, Map<Long, Entry> onStore) {
-    if (onStore.size() < TOP) {
+    if (onStore.size() < TOP_N) {
       return kind.threshold();
     }
     double[] nth = new double[Dimension.values().length];
@@ -322,9 +322,9 @@ public final class HotPeers {
               .mapToDouble(entry -> entry.peer.load().of(dimension))
               .sorted()
               .toArray();
-      nth[dimension.ordinal()] = sorted[sorted.length - TOP] * TOP_SHARE;
+      nth[dimension.ordinal()] = sorted[sorted.length - TOP_N] * TOP_N_RATIO;
     }
-    return new Load(nth[0], nth[1], nth[2]).atLeast(kind.threshold());
+    return new Load(nth[0], nth[1], nth[2]).max(kind.threshold());
   }
 
   /** Hot peers on a store, the hottest by bytes first. */
@@ -351,7 +351,7 @@ public final class HotPeers {
   /** Whether any peer of the region has reached {@code minDegree}. */
   public boolean isHot(long regionId, long minDegree) {
     for (HotKind kind : HotKind.values()) {
-      for (long store : table(kind).storesOf.getOrDefault(regionId, List.of())) {
+      for (long store : table(kind).storesByRegion.getOrDefault(regionId, List.of())) {
         HotPeer peer = peer(kind, store, regionId);
         if (peer != null && peer.degree() >= minDegree) {
           return true;
@@ -380,11 +380,11 @@ public final class HotPeers {
       if (peer == null) {
         continue;
       }
-      Load left = storeLoad(kind, source, asLeader).plus(peer.load().times(-1));
-      Load gained = storeLoad(kind, target, asLeader).plus(peer.load());
+      Load sourceAfter = storeLoad(kind, source, asLeader).plus(peer.load().times(-1));
+      Load targetAfter = storeLoad(kind, target, asLeader).plus(peer.load());
       for (Dimension dimension : Dimension.values()) {
         boolean hot = peer.load().of(dimension) >= kind.threshold().of(dimension);
-        if (hot && gained.of(dimension) > left.of(dimension)) {
+        if (hot && targetAfter.of(dimension) > sourceAfter.of(dimension)) {
           return false;
         }
       }
@@ -394,18 +394,18 @@ public final class HotPeers {
 
   private Load storeLoad(HotKind kind, long storeId, boolean asLeader) {
     return asLeader && kind == HotKind.WRITE
-        ? carried(kind, storeId, true)
-        : carried(kind, storeId, false).atLeast(reported(kind, storeId));
+        ? hotPeerLoad(kind, storeId, true)
+        : hotPeerLoad(kind, storeId, false).max(reportedLoad(kind, storeId));
   }
 
   /** The total load that the store reports. */
-  public Load reported(HotKind kind, long storeId) {
+  public Load reportedLoad(HotKind kind, long storeId) {
     RollingLoad total = table(kind).stores.get(storeId);
     return total == null ? Load.NONE : total.perSecond();
   }
 
   /** The sum of the loads of the store's hot peers. */
-  public Load carried(HotKind kind, long storeId, boolean leadersOnly) {
+  public Load hotPeerLoad(HotKind kind, long storeId, boolean leadersOnly) {
     double bytes = 0;
     double keys = 0;
     double queries = 0;

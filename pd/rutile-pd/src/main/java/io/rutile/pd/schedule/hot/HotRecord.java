@@ -28,7 +28,7 @@ public record HotRecord(
     String endKey) {
 
   /** The kind's name in PD's API. */
-  public static String word(HotKind kind) {
+  public static String kindName(HotKind kind) {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 

@@ -23,7 +23,7 @@ public record Load(double bytes, double keys, double queries) {
   }
 
   /** The maximum in each dimension. */
-  public Load atLeast(Load other) {
+  public Load max(Load other) {
     return new Load(
         Math.max(bytes, other.bytes), Math.max(keys, other.keys), Math.max(queries, other.queries));
   }

@@ -6,21 +6,21 @@ package io.rutile.pd.schedule.hot;
  * <p>Owned by: the cluster loop.
  */
 final class RollingLoad {
-  private static final int REPORTS = 5;
+  private static final int WINDOW_SIZE = 5;
 
-  private final double[] bytes = new double[REPORTS];
-  private final double[] keys = new double[REPORTS];
-  private final double[] queries = new double[REPORTS];
-  private final double[] seconds = new double[REPORTS];
+  private final double[] bytes = new double[WINDOW_SIZE];
+  private final double[] keys = new double[WINDOW_SIZE];
+  private final double[] queries = new double[WINDOW_SIZE];
+  private final double[] seconds = new double[WINDOW_SIZE];
   private int next;
 
   /** Adds the totals of one report interval. */
-  void add(Load counted, double inSeconds) {
-    bytes[next] = counted.bytes();
-    keys[next] = counted.keys();
-    queries[next] = counted.queries();
-    seconds[next] = inSeconds;
-    next = (next + 1) % REPORTS;
+  void add(Load totals, double intervalSeconds) {
+    bytes[next] = totals.bytes();
+    keys[next] = totals.keys();
+    queries[next] = totals.queries();
+    seconds[next] = intervalSeconds;
+    next = (next + 1) % WINDOW_SIZE;
   }
 
   Load perSecond() {
@@ -35,8 +35,8 @@ final class RollingLoad {
    */
   long longestSeconds() {
     double longest = 0;
-    for (double one : seconds) {
-      longest = Math.max(longest, one);
+    for (double interval : seconds) {
+      longest = Math.max(longest, interval);
     }
     return (long) longest;
   }

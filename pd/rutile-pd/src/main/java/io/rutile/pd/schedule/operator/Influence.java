@@ -47,7 +47,7 @@ public final class Influence {
   }
 
   private void add(Operator operator, long size) {
-    for (OperatorStep step : operator.openSteps()) {
+    for (OperatorStep step : operator.remainingSteps()) {
       switch (step) {
         case OperatorStep.MoveLeader move -> {
           moveLeader(move.fromStore(), -1, size);
@@ -59,7 +59,7 @@ public final class Influence {
         case OperatorStep.EnterJoint enter -> {}
         case OperatorStep.LeaveJoint leave -> {}
         case OperatorStep.MergeRegion merge -> {}
-        case OperatorStep.SplitInto split -> {}
+        case OperatorStep.Split split -> {}
       }
     }
   }

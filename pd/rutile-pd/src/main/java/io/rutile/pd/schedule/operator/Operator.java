@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class Operator {
   private static final long ARRAY_BYTES = 24;
 
-  private static final long NANOS = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
   private static final long FAST_STEP_SECONDS = 60;
   private static final double FAST_SECONDS_PER_MIB = 0.6;
   private static final long SLOW_STEP_SECONDS = 600;
@@ -29,7 +29,7 @@ public final class Operator {
   private final RegionEpoch epoch;
   private final long sizeMib;
   private List<OperatorStep> steps;
-  private final @Nullable Peer damagedPeer;
+  private final @Nullable Peer corruptPeer;
   private int current;
   private long startNanos;
   private long stepStartNanos;
@@ -47,7 +47,7 @@ public final class Operator {
       OperatorKind kind,
       RegionInfo region,
       List<OperatorStep> steps,
-      @Nullable Peer damagedPeer) {
+      @Nullable Peer corruptPeer) {
     if (steps.isEmpty()) {
       throw new IllegalArgumentException("an operator needs at least one step");
     }
@@ -57,7 +57,7 @@ public final class Operator {
     this.epoch = region.epoch();
     this.sizeMib = region.sizeMib();
     this.steps = List.copyOf(steps);
-    this.damagedPeer = damagedPeer;
+    this.corruptPeer = corruptPeer;
   }
 
   public String description() {
@@ -87,8 +87,8 @@ public final class Operator {
   }
 
   /** The peer that is removed without a replacement because it is corrupt; null if none is. */
-  @Nullable Peer damagedPeer() {
-    return damagedPeer;
+  @Nullable Peer corruptPeer() {
+    return corruptPeer;
   }
 
   public OperatorStatus status() {
@@ -137,7 +137,7 @@ public final class Operator {
   }
 
   /** The unfinished steps. */
-  public List<OperatorStep> openSteps() {
+  public List<OperatorStep> remainingSteps() {
     return steps.subList(current, steps.size());
   }
 
@@ -148,7 +148,7 @@ public final class Operator {
         step.isSlow() && !merges
             ? Math.max(SLOW_STEP_SECONDS, SLOW_SECONDS_PER_MIB * sizeMib)
             : Math.max(FAST_STEP_SECONDS, FAST_SECONDS_PER_MIB * sizeMib);
-    return (long) (seconds * NANOS) * (merges ? MERGE_FACTOR : 1);
+    return (long) (seconds * NANOS_PER_SECOND) * (merges ? MERGE_FACTOR : 1);
   }
 
   /** How much of the region's conf_ver increase this operator's steps account for. */
@@ -160,9 +160,9 @@ public final class Operator {
     return changed;
   }
 
-  void end(OperatorStatus how, String reason, long nowNanos) {
+  void end(OperatorStatus endStatus, String reason, long nowNanos) {
     if (isRunning()) {
-      status = how;
+      status = endStatus;
       endReason = reason;
       endNanos = nowNanos;
     }
@@ -201,17 +201,17 @@ public final class Operator {
 
   /** The heap size of a split's keys. */
   long splitKeyBytes() {
-    return steps.getFirst() instanceof OperatorStep.SplitInto split
+    return steps.getFirst() instanceof OperatorStep.Split split
         ? split.keys().stream().mapToLong(key -> ARRAY_BYTES + key.length).sum()
         : 0;
   }
 
   /** Frees the keys of a finished split, which its record does not need. */
   void dropSplitKeys() {
-    if (steps.getFirst() instanceof OperatorStep.SplitInto split) {
+    if (steps.getFirst() instanceof OperatorStep.Split split) {
       steps =
           List.of(
-              new OperatorStep.SplitInto(
+              new OperatorStep.Split(
                   split.startKey(), split.endKey(), split.policy(), List.of()));
     }
   }

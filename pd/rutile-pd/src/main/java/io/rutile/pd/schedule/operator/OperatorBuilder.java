@@ -45,7 +45,7 @@ public final class OperatorBuilder {
   private LongPredicate mayLead = store -> true;
   private long targetLeader;
   private boolean evictsLeader;
-  private @Nullable Peer damagedPeer;
+  private @Nullable Peer corruptPeer;
 
   /**
    * @param ids supplies new peer IDs, or 0 if none is available, in which case nothing is built
@@ -94,8 +94,8 @@ public final class OperatorBuilder {
   }
 
   /** Removes the store's peer only as long as the store reports it as corrupt. */
-  public OperatorBuilder removeDamaged(long store) {
-    damagedPeer = region.peerOnStore(store);
+  public OperatorBuilder removeCorrupt(long store) {
+    corruptPeer = region.peerOnStore(store);
     return remove(store);
   }
 
@@ -141,7 +141,7 @@ public final class OperatorBuilder {
     List<Peer> promoted = new ArrayList<>();
     List<Peer> demoted = new ArrayList<>();
     List<Peer> removed = new ArrayList<>();
-    compare(added, promoted, demoted, removed);
+    diffPeers(added, promoted, demoted, removed);
     if (added.stream().anyMatch(peer -> peer.getId() == 0)) {
       return null;
     }
@@ -154,7 +154,7 @@ public final class OperatorBuilder {
                 region.leaderStoreId(),
                 leaders.getFirst(),
                 List.copyOf(leaders.subList(1, leaders.size())));
-    if (transfer != null && evictsLeader && isSettledVoter(transfer.toStore())) {
+    if (transfer != null && evictsLeader && isHealthyVoter(transfer.toStore())) {
       steps.add(transfer);
       transfer = null;
     }
@@ -162,25 +162,25 @@ public final class OperatorBuilder {
       steps.add(new OperatorStep.AddLearner(peer.getStoreId(), peer.getId()));
     }
     if (joint && promoted.size() + demoted.size() > 1) {
-      changeJointly(steps, promoted, demoted, transfer);
+      addJointSteps(steps, promoted, demoted, transfer);
     } else {
-      changeSingly(steps, promoted, demoted, transfer);
+      addSimpleSteps(steps, promoted, demoted, transfer);
     }
     for (Peer peer : removed) {
       steps.add(new OperatorStep.RemovePeer(peer.getStoreId(), peer.getId()));
     }
-    return steps.isEmpty() ? null : new Operator(description, kind, region, steps, damagedPeer);
+    return steps.isEmpty() ? null : new Operator(description, kind, region, steps, corruptPeer);
   }
 
-  private void compare(
+  private void diffPeers(
       List<Peer> added, List<Peer> promoted, List<Peer> demoted, List<Peer> removed) {
     target.forEach((store, role) -> {
       Peer peer = region.peerOnStore(store);
       if (peer == null) {
-        Peer fresh = Peer.newBuilder().setId(ids.getAsLong()).setStoreId(store).build();
-        added.add(fresh);
+        Peer newPeer = Peer.newBuilder().setId(ids.getAsLong()).setStoreId(store).build();
+        added.add(newPeer);
         if (role == PeerRole.Voter) {
-          promoted.add(fresh);
+          promoted.add(newPeer);
         }
       } else if (role == PeerRole.Voter && RegionInfo.isLearner(peer)) {
         promoted.add(peer);
@@ -191,8 +191,8 @@ public final class OperatorBuilder {
     // Demote a voter before removing it. A demoted voter keeps its data until the remaining voters
     // commit its removal without it. It also still answers vote requests, which the remaining
     // voters need if they crash and forget a change that lowers the quorum.
-    int staying = Collections.frequency(target.values(), PeerRole.Voter);
-    boolean lowersQuorum = staying / 2 < region.voters().size() / 2;
+    int remainingVoters = Collections.frequency(target.values(), PeerRole.Voter);
+    boolean lowersQuorum = remainingVoters / 2 < region.voters().size() / 2;
     boolean demotesFirst =
         joint && (!promoted.isEmpty() || kind != OperatorKind.ADMIN || lowersQuorum);
     for (Peer peer : region.peers()) {
@@ -210,55 +210,55 @@ public final class OperatorBuilder {
    * else the existing voters, else the new ones. Stores with fewer leaders are preferred.
    */
   private List<Long> leaders() {
-    long present = region.leaderStoreId();
+    long currentLeader = region.leaderStoreId();
     if (targetLeader != 0) {
-      boolean allowed = targetLeader == present || stores.mayLead(targetLeader);
+      boolean allowed = targetLeader == currentLeader || stores.mayLead(targetLeader);
       return allowed && target.get(targetLeader) == PeerRole.Voter
           ? List.of(targetLeader)
           : List.of();
     }
-    if (target.get(present) == PeerRole.Voter && !evictsLeader) {
-      return List.of(present);
+    if (target.get(currentLeader) == PeerRole.Voter && !evictsLeader) {
+      return List.of(currentLeader);
     }
-    List<Long> settled = new ArrayList<>();
-    List<Long> fresh = new ArrayList<>();
+    List<Long> existingVoters = new ArrayList<>();
+    List<Long> newVoters = new ArrayList<>();
     target.forEach((store, role) -> {
       if (role == PeerRole.Voter
-          && store != present
+          && store != currentLeader
           && !region.isDownOrPendingOn(store)
           && mayLead.test(store)
           && stores.mayLead(store)) {
-        (isSettledVoter(store) ? settled : fresh).add(store);
+        (isHealthyVoter(store) ? existingVoters : newVoters).add(store);
       }
     });
-    List<Long> candidates = settled.isEmpty() ? fresh : settled;
+    List<Long> candidates = existingVoters.isEmpty() ? newVoters : existingVoters;
     candidates.sort(Comparator.comparingInt(stores::leaders));
     return candidates;
   }
 
-  private boolean isSettledVoter(long store) {
+  private boolean isHealthyVoter(long store) {
     Peer peer = region.peerOnStore(store);
     return peer != null && peer.getRole() == PeerRole.Voter && !region.isDownOrPendingOn(store);
   }
 
-  private void changeJointly(
+  private void addJointSteps(
       List<OperatorStep> steps,
       List<Peer> promoted,
       List<Peer> demoted,
       OperatorStep.@Nullable MoveLeader transfer) {
-    Peer present = transfer == null ? null : region.peerOnStore(transfer.toStore());
-    boolean votesAlready = present != null && !RegionInfo.isLearner(present);
-    if (transfer != null && votesAlready) {
+    Peer targetPeer = transfer == null ? null : region.peerOnStore(transfer.toStore());
+    boolean alreadyVoter = targetPeer != null && !RegionInfo.isLearner(targetPeer);
+    if (transfer != null && alreadyVoter) {
       steps.add(transfer);
     }
     steps.add(new OperatorStep.EnterJoint(List.copyOf(promoted), List.copyOf(demoted)));
-    if (transfer != null && !votesAlready) {
+    if (transfer != null && !alreadyVoter) {
       steps.add(transfer);
     }
     steps.add(new OperatorStep.LeaveJoint(List.copyOf(promoted), List.copyOf(demoted)));
   }
 
-  private void changeSingly(
+  private void addSimpleSteps(
       List<OperatorStep> steps,
       List<Peer> promoted,
       List<Peer> demoted,

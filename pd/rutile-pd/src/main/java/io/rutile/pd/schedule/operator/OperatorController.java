@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class OperatorController {
-  private static final long RECORD_NANOS = 600_000_000_000L;
+  private static final long RECORD_RETENTION_NANOS = 600_000_000_000L;
   private static final int MAX_RECORDS = 10_000;
   private static final long RESEND_FAST_NANOS = 2_000_000_000L;
   private static final long RESEND_SLOW_NANOS = 5_000_000_000L;
 
   private final MemoryQuota splitKeys = new MemoryQuota(Share.REQUESTS.bytes() / 8);
-  private final OrderSender sender;
+  private final CommandSender sender;
   private final OperatorJournal journal;
   private final StoreLimits limits = new StoreLimits();
   private final Map<Long, Integer> incomingLeaders = new HashMap<>();
@@ -53,7 +53,7 @@ public final class OperatorController {
   /**
    * @param journal notified when an operator starts or ends
    */
-  public OperatorController(OrderSender sender, OperatorJournal journal) {
+  public OperatorController(CommandSender sender, OperatorJournal journal) {
     this.sender = sender;
     this.journal = journal;
   }
@@ -64,8 +64,8 @@ public final class OperatorController {
 
   /** The region's running operator, else its last finished one, else null. */
   public @Nullable Operator latest(long regionId) {
-    Operator now = running.get(regionId);
-    return now == null ? records.get(regionId) : now;
+    Operator operator = running.get(regionId);
+    return operator == null ? records.get(regionId) : operator;
   }
 
   public List<Operator> all() {
@@ -119,8 +119,8 @@ public final class OperatorController {
   }
 
   /** Whether the store may gain (or lose) one more peer now. */
-  public boolean hasStoreLimit(StoreInfo store, boolean gains, ClusterImage image) {
-    return limits.isAvailable(store, gains, image);
+  public boolean hasStoreLimitTokens(StoreInfo store, boolean isAddPeer, ClusterImage image) {
+    return limits.isAvailable(store, isAddPeer, image);
   }
 
   /** Whether every store that gains or loses a peer by the operator may do so now. */
@@ -137,9 +137,9 @@ public final class OperatorController {
     return true;
   }
 
-  private boolean allows(ClusterImage image, long storeId, boolean gains, Operator operator) {
+  private boolean allows(ClusterImage image, long storeId, boolean isAddPeer, Operator operator) {
     StoreInfo store = image.store(storeId);
-    return store == null || limits.allows(store, gains, operator.sizeMib(), image);
+    return store == null || limits.allows(store, isAddPeer, operator.sizeMib(), image);
   }
 
   /**
@@ -149,9 +149,9 @@ public final class OperatorController {
    */
   public @Nullable String add(ClusterImage image, List<Operator> operators) {
     for (Operator operator : operators) {
-      String refusal = refusal(image, operator);
-      if (refusal != null) {
-        return refusal;
+      String rejection = rejectionReason(image, operator);
+      if (rejection != null) {
+        return rejection;
       }
     }
     for (Operator operator : operators) {
@@ -166,7 +166,7 @@ public final class OperatorController {
   }
 
   /** Why the operator could not start now; null if it could. */
-  public @Nullable String refusal(ClusterImage image, Operator operator) {
+  public @Nullable String rejectionReason(ClusterImage image, Operator operator) {
     RegionInfo region = image.regions().region(operator.regionId());
     if (region == null) {
       return "region " + operator.regionId() + " not found";
@@ -202,13 +202,13 @@ public final class OperatorController {
    */
   private static @Nullable String unsafeRemovalReason(
       ClusterImage image, RegionInfo region, Operator operator) {
-    List<Long> leaving = operator.currentStep().retiredPeers();
-    if (operator.kind() == OperatorKind.ADMIN || leaving.isEmpty()) {
+    List<Long> removedPeers = operator.currentStep().removedPeers();
+    if (operator.kind() == OperatorKind.ADMIN || removedPeers.isEmpty()) {
       return null;
     }
     List<Peer> remaining =
-        region.voters().stream().filter(peer -> !leaving.contains(peer.getId())).toList();
-    long intact = remaining.stream().filter(peer -> !image.isDamaged(region, peer)).count();
+        region.voters().stream().filter(peer -> !removedPeers.contains(peer.getId())).toList();
+    long intact = remaining.stream().filter(peer -> !image.isCorrupt(region, peer)).count();
     return intact > remaining.size() / 2 ? null : "too many of the remaining voters are corrupt";
   }
 
@@ -220,8 +220,8 @@ public final class OperatorController {
     countTransfers(operator, 1);
     splitKeys.charge(operator.splitKeyBytes());
     for (OperatorStep step : operator.steps()) {
-      step.receivingStores().forEach(store -> take(image, store, true, operator));
-      step.losingStores().forEach(store -> take(image, store, false, operator));
+      step.receivingStores().forEach(store -> consumeStoreLimit(image, store, true, operator));
+      step.losingStores().forEach(store -> consumeStoreLimit(image, store, false, operator));
     }
     RegionInfo region = image.regions().region(operator.regionId());
     if (region != null) {
@@ -229,10 +229,10 @@ public final class OperatorController {
     }
   }
 
-  private void take(ClusterImage image, long storeId, boolean gains, Operator operator) {
+  private void consumeStoreLimit(ClusterImage image, long storeId, boolean isAddPeer, Operator operator) {
     StoreInfo store = image.store(storeId);
     if (store != null) {
-      limits.take(store, gains, operator.sizeMib(), image);
+      limits.consume(store, isAddPeer, operator.sizeMib(), image);
     }
   }
 
@@ -245,8 +245,8 @@ public final class OperatorController {
     long now = image.nowNanos();
     OperatorStep step = operator.advance(region, now);
     if (step != null) {
-      String stale = staleness(image, operator, step, region);
-      String reason = stale == null ? unsafeRemovalReason(image, region, operator) : stale;
+      String staleReason = staleReason(image, operator, step, region);
+      String reason = staleReason == null ? unsafeRemovalReason(image, region, operator) : staleReason;
       if (reason != null) {
         operator.end(OperatorStatus.CANCEL, reason, now);
       }
@@ -257,31 +257,31 @@ public final class OperatorController {
       record(operator);
       return;
     }
-    RegionHeartbeatResponse.Builder order =
+    RegionHeartbeatResponse.Builder command =
         operator.stepNanos(now) < RESEND_FAST_NANOS
-            ? step.order(region)
-            : step.repeatedOrder(region);
-    if (order != null) {
-      sender.send(region, order);
+            ? step.command(region)
+            : step.retryCommand(region);
+    if (command != null) {
+      sender.send(region, command);
     }
     resendAtNanos.put(region.id(), now + (step.isSlow() ? RESEND_SLOW_NANOS : RESEND_FAST_NANOS));
   }
 
-  private static @Nullable String staleness(
+  private static @Nullable String staleReason(
       ClusterImage image, Operator operator, OperatorStep step, RegionInfo region) {
-    String obstacle = step.obstacle(region);
-    if (obstacle != null) {
-      return obstacle;
+    String reason = step.unsafeReason(region);
+    if (reason != null) {
+      return reason;
     }
     if (isRedundantTransfer(operator, step, region)) {
       return "stale operator: store " + region.leaderStoreId() + " is already the leader";
     }
-    Peer damaged = operator.damagedPeer();
-    if (damaged != null && !image.isDamaged(region, damaged)) {
+    Peer corruptPeer = operator.corruptPeer();
+    if (corruptPeer != null && !image.isCorrupt(region, corruptPeer)) {
       return "the peer is no longer corrupt";
     }
-    for (OperatorStep open : operator.openSteps()) {
-      for (long storeId : open.receivingStores()) {
+    for (OperatorStep remainingStep : operator.remainingSteps()) {
+      for (long storeId : remainingStep.receivingStores()) {
         StoreInfo store = image.store(storeId);
         // If the store is permanently gone, the step would block the region's repair until it times
         // out.
@@ -290,9 +290,9 @@ public final class OperatorController {
         }
       }
     }
-    long moved = region.epoch().getConfVer() - operator.epoch().getConfVer();
-    if (moved > operator.confVersionsChanged(region)) {
-      return "stale operator: conf version moved by " + moved;
+    long confVerDelta = region.epoch().getConfVer() - operator.epoch().getConfVer();
+    if (confVerDelta > operator.confVersionsChanged(region)) {
+      return "stale operator: conf version moved by " + confVerDelta;
     }
     return null;
   }
@@ -320,7 +320,7 @@ public final class OperatorController {
     records.put(operator.regionId(), operator);
     OperatorStep.MergeRegion merge = mergeOf(operator);
     if (merge != null) {
-      endOtherHalf(merge, operator);
+      endPairedOperator(merge, operator);
     }
   }
 
@@ -333,13 +333,13 @@ public final class OperatorController {
    * Ends the other region's operator of a merge. The two always end together, because one alone
    * would block its region until it timed out.
    */
-  private void endOtherHalf(OperatorStep.MergeRegion merge, Operator ended) {
-    long otherId = merge.passive() ? merge.from().getId() : merge.into().getId();
+  private void endPairedOperator(OperatorStep.MergeRegion merge, Operator ended) {
+    long otherId = merge.passive() ? merge.source().getId() : merge.target().getId();
     Operator other = running.get(otherId);
-    OperatorStep.MergeRegion half = other == null ? null : mergeOf(other);
-    if (half != null
-        && half.from().getId() == merge.from().getId()
-        && half.into().getId() == merge.into().getId()) {
+    OperatorStep.MergeRegion otherMerge = other == null ? null : mergeOf(other);
+    if (otherMerge != null
+        && otherMerge.source().getId() == merge.source().getId()
+        && otherMerge.target().getId() == merge.target().getId()) {
       boolean merged = ended.status() == OperatorStatus.SUCCESS;
       end(
           otherId,
@@ -353,8 +353,8 @@ public final class OperatorController {
   public void tick(ClusterImage image) {
     long now = image.nowNanos();
     List<Long> due = new ArrayList<>();
-    resendAtNanos.forEach((id, at) -> {
-      if (now - at >= 0) {
+    resendAtNanos.forEach((id, resendNanos) -> {
+      if (now - resendNanos >= 0) {
         due.add(id);
       }
     });
@@ -366,7 +366,7 @@ public final class OperatorController {
         end(id, OperatorStatus.CANCEL, "region no longer exists", now);
       }
     }
-    while (!records.isEmpty() && now - records.firstEntry().getValue().endNanos() > RECORD_NANOS) {
+    while (!records.isEmpty() && now - records.firstEntry().getValue().endNanos() > RECORD_RETENTION_NANOS) {
       records.pollFirstEntry();
     }
   }

@@ -16,7 +16,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  */
 public final class OperatorJournal {
   private static final Logger LOG = LoggerFactory.getLogger(OperatorJournal.class);
-  private static final double[] SECONDS = Histogram.exponentialBuckets(0.5, 2, 16);
+  private static final double[] DURATION_BUCKETS = Histogram.exponentialBuckets(0.5, 2, 16);
 
   private final CompatCounter events;
   private final Histogram durations;
@@ -29,7 +29,7 @@ public final class OperatorJournal {
         metrics.histogram(
             "pd_schedule_finish_operators_duration_seconds",
             "Bucketed histogram of processing time (s) of finished operator.",
-            SECONDS,
+            DURATION_BUCKETS,
             "type");
   }
 

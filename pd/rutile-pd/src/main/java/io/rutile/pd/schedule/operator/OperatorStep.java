@@ -28,16 +28,16 @@ public sealed interface OperatorStep {
   }
 
   /** Why the step can no longer succeed on the region as reported, or null. */
-  default @Nullable String obstacle(RegionInfo region) {
+  default @Nullable String unsafeReason(RegionInfo region) {
     return null;
   }
 
   /** The command for the leader, or null if there is nothing to send. */
-  RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region);
+  RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region);
 
   /** The command to resend if the first had no effect. */
-  default RegionHeartbeatResponse.@Nullable Builder repeatedOrder(RegionInfo region) {
-    return order(region);
+  default RegionHeartbeatResponse.@Nullable Builder retryCommand(RegionInfo region) {
+    return command(region);
   }
 
   /** Whether the step moves data and so may take long. */
@@ -56,7 +56,7 @@ public sealed interface OperatorStep {
   }
 
   /** Peers that this step removes, or demotes without promoting another. */
-  default List<Long> retiredPeers() {
+  default List<Long> removedPeers() {
     return List.of();
   }
 
@@ -87,18 +87,18 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder repeatedOrder(RegionInfo region) {
-      RegionHeartbeatResponse.Builder order = order(region);
+    public RegionHeartbeatResponse.@Nullable Builder retryCommand(RegionInfo region) {
+      RegionHeartbeatResponse.Builder command = command(region);
       for (Peer peer : region.voters()) {
-        if (order != null && fallbacks.contains(peer.getStoreId())) {
-          order.getTransferLeaderBuilder().addPeers(peer);
+        if (command != null && fallbacks.contains(peer.getStoreId())) {
+          command.getTransferLeaderBuilder().addPeers(peer);
         }
       }
-      return order;
+      return command;
     }
 
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
+    public @Nullable String unsafeReason(RegionInfo region) {
       Peer peer = region.peerOnStore(toStore);
       if (peer == null) {
         return "peer does not exist on store " + toStore;
@@ -107,7 +107,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       Peer peer = region.peerOnStore(toStore);
       return peer == null
           ? null
@@ -136,7 +136,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
+    public @Nullable String unsafeReason(RegionInfo region) {
       Peer peer = region.peerOnStore(store);
       return peer != null && peer.getId() != peerId
           ? "another peer " + peer.getId() + " exists on store " + store
@@ -144,7 +144,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       if (region.peerOnStore(store) != null) {
         return null;
       }
@@ -182,7 +182,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
+    public @Nullable String unsafeReason(RegionInfo region) {
       Peer peer = region.peerOnStore(store);
       return peer == null || peer.getId() != peerId
           ? "peer " + peerId + " does not exist on store " + store
@@ -190,7 +190,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       return OperatorStep.change(
           ConfChangeType.AddNode,
           Peer.newBuilder().setId(peerId).setStoreId(store).setRole(PeerRole.Voter).build());
@@ -216,12 +216,12 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
+    public @Nullable String unsafeReason(RegionInfo region) {
       return region.leaderStoreId() == store ? "cannot remove leader peer" : null;
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       Peer peer = region.peer(peerId);
       return peer == null ? null : OperatorStep.change(ConfChangeType.RemoveNode, peer);
     }
@@ -232,7 +232,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public List<Long> retiredPeers() {
+    public List<Long> removedPeers() {
       return List.of(peerId);
     }
 
@@ -246,11 +246,11 @@ public sealed interface OperatorStep {
   record EnterJoint(List<Peer> promoted, List<Peer> demoted) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
-      return changed(region) == promoted.size() + demoted.size();
+      return countChanged(region) == promoted.size() + demoted.size();
     }
 
     @Override
-    public List<Long> retiredPeers() {
+    public List<Long> removedPeers() {
       return promoted.isEmpty() ? demoted.stream().map(Peer::getId).toList() : List.of();
     }
 
@@ -259,29 +259,29 @@ public sealed interface OperatorStep {
      * could be transferred.
      */
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
+    public @Nullable String unsafeReason(RegionInfo region) {
       boolean isSingle = promoted.isEmpty() && demoted.size() == 1;
       return isSingle && demoted.getFirst().getStoreId() == region.leaderStoreId()
           ? "cannot demote leader peer"
           : null;
     }
 
-    private int changed(RegionInfo region) {
+    private int countChanged(RegionInfo region) {
       int changed = 0;
       for (Peer peer : promoted) {
-        Peer now = region.peer(peer.getId());
+        Peer current = region.peer(peer.getId());
         changed +=
-            now != null
-                    && (now.getRole() == PeerRole.IncomingVoter || now.getRole() == PeerRole.Voter)
+            current != null
+                    && (current.getRole() == PeerRole.IncomingVoter || current.getRole() == PeerRole.Voter)
                 ? 1
                 : 0;
       }
       for (Peer peer : demoted) {
-        Peer now = region.peer(peer.getId());
+        Peer current = region.peer(peer.getId());
         changed +=
-            now == null
-                    || now.getRole() == PeerRole.DemotingVoter
-                    || now.getRole() == PeerRole.Learner
+            current == null
+                    || current.getRole() == PeerRole.DemotingVoter
+                    || current.getRole() == PeerRole.Learner
                 ? 1
                 : 0;
       }
@@ -294,7 +294,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       ChangePeerV2.Builder change = ChangePeerV2.newBuilder();
       for (Peer peer : promoted) {
         change.addChanges(
@@ -333,16 +333,16 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
+    public @Nullable String unsafeReason(RegionInfo region) {
       Peer leader = region.leader();
-      Peer now = leader == null ? null : region.peer(leader.getId());
-      return now != null && now.getRole() == PeerRole.DemotingVoter
+      Peer current = leader == null ? null : region.peer(leader.getId());
+      return current != null && current.getRole() == PeerRole.DemotingVoter
           ? "cannot demote leader peer"
           : null;
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       return RegionHeartbeatResponse.newBuilder()
           .setChangePeerV2(ChangePeerV2.getDefaultInstance());
     }
@@ -360,48 +360,48 @@ public sealed interface OperatorStep {
    * Merges the source region into its neighbor. The target has a passive copy of the step, which
    * finishes when it covers the source.
    *
-   * @param from the source region, as it was when the merge was planned
-   * @param into the target region; a store rejects the merge if it has changed since
+   * @param source the source region, as it was when the merge was planned
+   * @param target the target region; a store rejects the merge if it has changed since
    */
-  record MergeRegion(Region from, Region into, boolean passive) implements OperatorStep {
+  record MergeRegion(Region source, Region target, boolean passive) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
-      return passive && region.contains(from.getStartKey().toByteArray());
+      return passive && region.contains(source.getStartKey().toByteArray());
     }
 
     /**
      * Whether the source has applied PrepareMerge, which increments both its version and its
      * conf_ver.
      */
-    private boolean hasBegun(RegionInfo region) {
-      return !passive && versions(region, from) == 1;
+    private boolean isPrepared(RegionInfo region) {
+      return !passive && versionDelta(region, source) == 1;
     }
 
-    private static long versions(RegionInfo region, Region planned) {
+    private static long versionDelta(RegionInfo region, Region planned) {
       return region.epoch().getVersion() - planned.getRegionEpoch().getVersion();
     }
 
     @Override
     public long confVersionsChanged(RegionInfo region) {
-      return hasBegun(region) ? 1 : 0;
+      return isPrepared(region) ? 1 : 0;
     }
 
     @Override
-    public @Nullable String obstacle(RegionInfo region) {
-      Region planned = passive ? into : from;
+    public @Nullable String unsafeReason(RegionInfo region) {
+      Region planned = passive ? target : source;
       boolean sameRange =
           region.meta().getStartKey().equals(planned.getStartKey())
               && region.meta().getEndKey().equals(planned.getEndKey());
-      return sameRange && (versions(region, planned) == 0 || hasBegun(region))
+      return sameRange && (versionDelta(region, planned) == 0 || isPrepared(region))
           ? null
           : "region " + region.id() + " has changed since the merge was planned";
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
-      return passive || hasBegun(region)
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
+      return passive || isPrepared(region)
           ? null
-          : RegionHeartbeatResponse.newBuilder().setMerge(Merge.newBuilder().setTarget(into));
+          : RegionHeartbeatResponse.newBuilder().setMerge(Merge.newBuilder().setTarget(target));
     }
 
     @Override
@@ -411,12 +411,12 @@ public sealed interface OperatorStep {
 
     @Override
     public String toString() {
-      return "merge region " + from.getId() + " into region " + into.getId();
+      return "merge region " + source.getId() + " into region " + target.getId();
     }
   }
 
   /** Splits the region. It has finished once the region's range has changed. */
-  record SplitInto(byte[] startKey, byte[] endKey, CheckPolicy policy, List<byte[]> keys)
+  record Split(byte[] startKey, byte[] endKey, CheckPolicy policy, List<byte[]> keys)
       implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
@@ -425,7 +425,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region) {
+    public RegionHeartbeatResponse.@Nullable Builder command(RegionInfo region) {
       SplitRegion.Builder split = SplitRegion.newBuilder().setPolicy(policy);
       keys.forEach(key -> split.addKeys(ByteString.copyFrom(key)));
       return RegionHeartbeatResponse.newBuilder().setSplitRegion(split);

@@ -35,7 +35,7 @@ public final class StoreLimits {
   private static final double SECONDS_PER_MINUTE = 60;
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private record Key(long store, boolean gains) {}
+  private record Key(long store, boolean isAddPeer) {}
 
   /** A token bucket, in which one token is one full region. */
   private static final class Bucket {
@@ -48,12 +48,12 @@ public final class StoreLimits {
   StoreLimits() {}
 
   /** The effective limit, in full regions per minute. */
-  public static double perMinute(StoreInfo store, boolean gains, ClusterImage image) {
-    Double explicit = store.settings().limit(gains);
+  public static double perMinute(StoreInfo store, boolean isAddPeer, ClusterImage image) {
+    Double explicit = store.settings().limit(isAddPeer);
     if (explicit != null) {
       return explicit;
     }
-    if (!gains && isLeaving(store, image)) {
+    if (!isAddPeer && isLeaving(store, image)) {
       return UNLIMITED;
     }
     StoreConstraints constraints = store.constraints();
@@ -74,41 +74,41 @@ public final class StoreLimits {
   }
 
   /** Whether the store can gain (or lose) a full region now. */
-  boolean isAvailable(StoreInfo store, boolean gains, ClusterImage image) {
-    return fill(store, gains, image).tokens >= 1;
+  boolean isAvailable(StoreInfo store, boolean isAddPeer, ClusterImage image) {
+    return refill(store, isAddPeer, image).tokens >= 1;
   }
 
   /** Whether the store can gain (or lose) a region of this size now. */
-  boolean allows(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
-    return fill(store, gains, image).tokens >= Math.min(1, cost(store, gains, sizeMib, image));
+  boolean allows(StoreInfo store, boolean isAddPeer, long sizeMib, ClusterImage image) {
+    return refill(store, isAddPeer, image).tokens >= Math.min(1, cost(store, isAddPeer, sizeMib, image));
   }
 
-  void take(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
-    fill(store, gains, image).tokens -= cost(store, gains, sizeMib, image);
+  void consume(StoreInfo store, boolean isAddPeer, long sizeMib, ClusterImage image) {
+    refill(store, isAddPeer, image).tokens -= cost(store, isAddPeer, sizeMib, image);
   }
 
-  private static double cost(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
+  private static double cost(StoreInfo store, boolean isAddPeer, long sizeMib, ClusterImage image) {
     if (sizeMib <= EMPTY_REGION_MIB) {
       return 0;
     }
-    StoreConstraints constraints = pacedBy(store, gains);
+    StoreConstraints constraints = bandwidthConstraints(store, isAddPeer);
     if (constraints != null) {
       return Math.max(MIN_COST_MIB, sizeMib) / fullRegionMib(constraints);
     }
     // Losing a peer is no work for a store that is down.
-    return sizeMib <= SMALL_REGION_MIB || (!gains && image.isDown(store)) ? SMALL_COST : 1;
+    return sizeMib <= SMALL_REGION_MIB || (!isAddPeer && image.isDown(store)) ? SMALL_COST : 1;
   }
 
-  private static @Nullable StoreConstraints pacedBy(StoreInfo store, boolean gains) {
-    return store.settings().limit(gains) == null ? store.constraints() : null;
+  private static @Nullable StoreConstraints bandwidthConstraints(StoreInfo store, boolean isAddPeer) {
+    return store.settings().limit(isAddPeer) == null ? store.constraints() : null;
   }
 
-  private Bucket fill(StoreInfo store, boolean gains, ClusterImage image) {
-    double perSecond = perMinute(store, gains, image) / SECONDS_PER_MINUTE;
+  private Bucket refill(StoreInfo store, boolean isAddPeer, ClusterImage image) {
+    double perSecond = perMinute(store, isAddPeer, image) / SECONDS_PER_MINUTE;
     // An extra second of capacity keeps the bandwidth in use even if the next move is planned
     // slightly late.
-    double capacity = pacedBy(store, gains) == null ? Math.max(1, perSecond) : 1 + perSecond;
-    Bucket bucket = buckets.computeIfAbsent(new Key(store.id(), gains), _ -> new Bucket());
+    double capacity = bandwidthConstraints(store, isAddPeer) == null ? Math.max(1, perSecond) : 1 + perSecond;
+    Bucket bucket = buckets.computeIfAbsent(new Key(store.id(), isAddPeer), _ -> new Bucket());
     double seconds = Math.max(0, image.nowNanos() - bucket.filledNanos) / NANOS_PER_SECOND;
     bucket.tokens = Math.min(capacity, bucket.tokens + seconds * perSecond);
     bucket.filledNanos = image.nowNanos();

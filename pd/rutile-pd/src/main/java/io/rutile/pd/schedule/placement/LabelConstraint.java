@@ -37,7 +37,7 @@ public record LabelConstraint(String key, Op op, List<String> values) {
           return op;
         }
       }
-      throw PlacementException.content("invalid op " + name);
+      throw PlacementException.invalidRule("invalid op " + name);
     }
   }
 

@@ -34,9 +34,9 @@ public final class Locations {
    */
   public static double distance(List<String> labels, StoreInfo a, StoreInfo b) {
     for (int i = 0; i < labels.size(); i++) {
-      String one = a.label(labels.get(i));
-      String other = b.label(labels.get(i));
-      if (!one.isEmpty() && !other.isEmpty() && !one.equalsIgnoreCase(other)) {
+      String valueA = a.label(labels.get(i));
+      String valueB = b.label(labels.get(i));
+      if (!valueA.isEmpty() && !valueB.isEmpty() && !valueA.equalsIgnoreCase(valueB)) {
         return Math.pow(BASE, labels.size() - i - 1.0);
       }
     }
@@ -88,7 +88,7 @@ public final class Locations {
 
   /** The store's region score, which breaks ties between equally good locations. */
   public static double load(ClusterImage image, StoreInfo store) {
-    StoreRegions held = image.regions().onStore(store.id());
-    return StoreScores.regionScore(store, held, image.config().schedule(), 0);
+    StoreRegions regions = image.regions().onStore(store.id());
+    return StoreScores.regionScore(store, regions, image.config().schedule(), 0);
   }
 }

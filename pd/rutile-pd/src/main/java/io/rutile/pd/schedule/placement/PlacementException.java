@@ -10,7 +10,7 @@ public final class PlacementException extends RutileException {
   }
 
   /** A single rule is invalid. */
-  static PlacementException content(String message) {
+  static PlacementException invalidRule(String message) {
     return new PlacementException(
         "PD:placement:ErrRuleContent", "invalid rule content, " + message);
   }
@@ -21,7 +21,7 @@ public final class PlacementException extends RutileException {
         "PD:placement:ErrBuildRuleList", "build rule list failed, " + message);
   }
 
-  static PlacementException label(String message) {
+  static PlacementException invalidLabelRule(String message) {
     return new PlacementException(
         "PD:region:ErrRegionRuleContent", "invalid region rule content, " + message);
   }

@@ -60,8 +60,8 @@ public record PlacementRule(
    * Returns this rule with the replica count of the {@code replication} section, and with the
    * section's topology if that has changed.
    */
-  PlacementRule following(ReplicationConfig old, ReplicationConfig config) {
-    boolean keeps =
+  PlacementRule withReplicationConfig(ReplicationConfig old, ReplicationConfig config) {
+    boolean sameTopology =
         old.locationLabels().equals(config.locationLabels())
             && old.isolationLevel().equals(config.isolationLevel());
     return new PlacementRule(
@@ -74,8 +74,8 @@ public record PlacementRule(
         role,
         config.maxReplicas(),
         constraints,
-        keeps ? locationLabels : config.locationLabels(),
-        keeps ? isolationLevel : config.isolationLevel());
+        sameTopology ? locationLabels : config.locationLabels(),
+        sameTopology ? isolationLevel : config.isolationLevel());
   }
 
   public Key key() {
@@ -83,19 +83,19 @@ public record PlacementRule(
   }
 
   /** Whether a peer of this rule may be on that store. */
-  public boolean admits(StoreInfo store) {
+  public boolean matchesStore(StoreInfo store) {
     return LabelConstraint.allMatch(constraints, store);
   }
 
   /** Whether the rule covers the whole key space. */
-  boolean isEverywhere() {
+  boolean coversAllKeys() {
     return startKey.length == 0 && endKey.length == 0;
   }
 
   /**
    * @throws PlacementException if the rule is invalid
    */
-  PlacementRule checked() {
+  PlacementRule validate() {
     require(!groupId.isEmpty(), "group ID should not be empty");
     require(!id.isEmpty(), "ID should not be empty");
     require(count > 0, "invalid count " + count);
@@ -111,7 +111,7 @@ public record PlacementRule(
 
   private static void require(boolean condition, String message) {
     if (!condition) {
-      throw PlacementException.content(message);
+      throw PlacementException.invalidRule(message);
     }
   }
 

@@ -119,7 +119,7 @@ public final class PlacementRules {
           > Share.REQUESTS.bytes()
               / 4) { // The rules can be far larger than the request, because a bundle's group ID is
         // repeated in every rule.
-        throw PlacementException.content("the rules are too large for one request");
+        throw PlacementException.invalidRule("the rules are too large for one request");
       }
       writes.addSuccess(put);
     }
@@ -132,7 +132,7 @@ public final class PlacementRules {
     }
 
     /** Deletes the group's rules whose IDs match. */
-    public void deleteFrom(String groupId, Predicate<String> ids) {
+    public void deleteMatching(String groupId, Predicate<String> ids) {
       for (PlacementRule.Key key : List.copyOf(rules.keySet())) {
         if (key.groupId().equals(groupId) && ids.test(key.id())) {
           delete(groupId, key.id());
@@ -141,7 +141,7 @@ public final class PlacementRules {
     }
 
     public void put(RuleGroup group) {
-      if (group.isPlain()) {
+      if (group.isDefault()) {
         deleteGroup(group.id());
         return;
       }
@@ -200,14 +200,14 @@ public final class PlacementRules {
     try {
       MemComparable.decode(key);
     } catch (RutileException | IllegalArgumentException e) {
-      throw PlacementException.content(name + " should be encoded in " + type + " mode");
+      throw PlacementException.invalidRule(name + " should be encoded in " + type + " mode");
     }
   }
 
   private void checkStores(PlacementRule rule) {
     List<StoreInfo> stores = image.get().liveStores();
-    if (!stores.isEmpty() && stores.stream().noneMatch(rule::admits)) {
-      throw PlacementException.content(
+    if (!stores.isEmpty() && stores.stream().noneMatch(rule::matchesStore)) {
+      throw PlacementException.invalidRule(
           Texts.format(
               "rule '%s' from rule group '%s' can not match any store", rule.id(), rule.groupId()));
     }
@@ -242,16 +242,16 @@ public final class PlacementRules {
    *
    * @throws ConfigException if no default rule covers all keys
    */
-  public void follow(PdConfig before, PdConfig after) {
+  public void onConfigChange(PdConfig before, PdConfig after) {
     ReplicationConfig old = before.replication();
-    ReplicationConfig now = after.replication();
-    if (!now.enablePlacementRules()) {
+    ReplicationConfig updated = after.replication();
+    if (!updated.enablePlacementRules()) {
       return;
     }
     boolean same =
-        old.maxReplicas() == now.maxReplicas()
-            && old.locationLabels().equals(now.locationLabels())
-            && old.isolationLevel().equals(now.isolationLevel());
+        old.maxReplicas() == updated.maxReplicas()
+            && old.locationLabels().equals(updated.locationLabels())
+            && old.isolationLevel().equals(updated.isolationLevel());
     PlacementRule rule = defaultRule();
     if (rule == null && !same) {
       throw new ConfigException(
@@ -261,7 +261,7 @@ public final class PlacementRules {
     // The section may have changed while the rules were off.
     if (rule != null && !(same && old.enablePlacementRules())) {
       change(
-          meta.limitedAbove(MetaKv.DOCUMENT_BYTES), draft -> draft.put(rule.following(old, now)));
+          meta.limitedAbove(MetaKv.DOCUMENT_BYTES), draft -> draft.put(rule.withReplicationConfig(old, updated)));
     }
   }
 
@@ -280,6 +280,6 @@ public final class PlacementRules {
 
   private @Nullable PlacementRule defaultRule() {
     PlacementRule rule = current.rule(PlacementRule.DEFAULT_GROUP, PlacementRule.DEFAULT_ID);
-    return rule != null && rule.isEverywhere() ? rule : null;
+    return rule != null && rule.coversAllKeys() ? rule : null;
   }
 }

@@ -84,7 +84,7 @@ final class RangeIndex<T> {
   }
 
   /** The rules that cover a range, in their original order; none if it crosses a boundary. */
-  List<T> around(byte[] start, byte[] end) {
+  List<T> coveringRange(byte[] start, byte[] end) {
     int next = segmentOf(start) + 1;
     boolean crosses =
         next < starts.length && (end.length == 0 || Bytes.compare(starts[next], end) < 0);

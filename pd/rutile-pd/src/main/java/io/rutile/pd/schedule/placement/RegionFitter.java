@@ -46,9 +46,9 @@ public final class RegionFitter {
   public static RegionFit fit(List<PlacementRule> rules, RegionInfo region, ClusterImage image) {
     List<Peer> peers = region.peers();
     for (Peer peer : region.peers()) {
-      if (!image.works(region, peer)) {
+      if (!image.isHealthy(region, peer)) {
         peers = new ArrayList<>(region.peers());
-        peers.sort(Comparator.comparingInt(one -> healthRank(image, region, one)));
+        peers.sort(Comparator.comparingInt(candidate -> healthRank(image, region, candidate)));
         break;
       }
     }
@@ -103,7 +103,7 @@ public final class RegionFitter {
       int count = 0;
       for (int i = 0; i < candidates.length; i++) {
         StoreInfo store = stores[i];
-        if (!taken[i] && store != null && rule.admits(store)) {
+        if (!taken[i] && store != null && rule.matchesStore(store)) {
           candidates[count++] = i;
         }
       }
@@ -126,7 +126,7 @@ public final class RegionFitter {
   private boolean choose(
       int index, int[] candidates, int count, int from, int[] chosen, int filled) {
     if (filled == chosen.length) {
-      return settle(index, chosen);
+      return tryAssignment(index, chosen);
     }
     boolean better = false;
     for (int i = from; i <= count - (chosen.length - filled); i++) {
@@ -138,7 +138,7 @@ public final class RegionFitter {
     return better;
   }
 
-  private boolean settle(int index, int[] chosen) {
+  private boolean tryAssignment(int index, int[] chosen) {
     RuleFit fit = fitOf(rules.get(index), chosen);
     RuleFit known = best[index];
     int order = known == null ? 1 : fit.compareTo(known);
@@ -161,16 +161,16 @@ public final class RegionFitter {
   }
 
   private RuleFit fitOf(PlacementRule rule, int[] chosen) {
-    List<Peer> served = new ArrayList<>(chosen.length);
+    List<Peer> assigned = new ArrayList<>(chosen.length);
     List<Peer> misfits = new ArrayList<>(0);
     for (int i : chosen) {
       Peer peer = peers.get(i);
-      served.add(peer);
+      assigned.add(peer);
       if (!rule.role().isMetBy(RegionInfo.isLearner(peer), peer.getStoreId() == leaderStore)) {
         misfits.add(peer);
       }
     }
-    return new RuleFit(rule, served, misfits, isolation(rule, chosen));
+    return new RuleFit(rule, assigned, misfits, isolation(rule, chosen));
   }
 
   private double isolation(PlacementRule rule, int[] chosen) {

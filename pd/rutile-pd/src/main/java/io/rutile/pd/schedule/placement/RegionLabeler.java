@@ -56,7 +56,7 @@ public final class RegionLabeler {
   }
 
   /** Puts rules that PD itself needs, which are exempt from the space quota. */
-  public void putOwn(Collection<RegionLabelRule> put) {
+  public void putSystemRules(Collection<RegionLabelRule> put) {
     change(meta.exempt(), put, List.of());
   }
 
@@ -93,12 +93,12 @@ public final class RegionLabeler {
     try {
       long now = clock.wallMillis();
       for (RegionLabelRule rule : List.copyOf(current.rules())) {
-        List<RegionLabelRule.Label> left =
+        List<RegionLabelRule.Label> unexpired =
             rule.labels().stream().filter(label -> label.expiresMillis() > now).toList();
-        if (left.isEmpty()) {
+        if (unexpired.isEmpty()) {
           change(meta.exempt(), List.of(), List.of(rule.id()));
-        } else if (left.size() < rule.labels().size()) {
-          putOwn(List.of(new RegionLabelRule(rule.id(), rule.index(), left, rule.ranges())));
+        } else if (unexpired.size() < rule.labels().size()) {
+          putSystemRules(List.of(new RegionLabelRule(rule.id(), rule.index(), unexpired, rule.ranges())));
         }
       }
     } finally {

@@ -46,7 +46,7 @@ public final class RegionLabels {
   /** A region's labels; none while it spans a boundary. */
   public Map<String, String> of(RegionInfo region) {
     Map<String, String> labels = new LinkedHashMap<>();
-    for (RegionLabelRule rule : index.around(region.startKey(), region.endKey())) {
+    for (RegionLabelRule rule : index.coveringRange(region.startKey(), region.endKey())) {
       rule.labels().forEach(label -> labels.put(label.key(), label.value()));
     }
     return labels;

@@ -8,11 +8,11 @@ package io.rutile.pd.schedule.placement;
  */
 public record RuleGroup(String id, int index, boolean override) {
   /** A group with the default settings. */
-  static RuleGroup plain(String id) {
+  static RuleGroup withDefaults(String id) {
     return new RuleGroup(id, 0, false);
   }
 
-  boolean isPlain() {
+  boolean isDefault() {
     return index == 0 && !override;
   }
 }

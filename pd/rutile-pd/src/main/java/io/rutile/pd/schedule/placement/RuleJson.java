@@ -64,7 +64,7 @@ public final class RuleJson {
    */
   public static PlacementRule rule(Map<String, ?> json) {
     if (flag(json, "is_witness")) {
-      throw PlacementException.content("witness peers are not supported");
+      throw PlacementException.invalidRule("witness peers are not supported");
     }
     return new PlacementRule(
             text(json, "group_id"),
@@ -78,15 +78,15 @@ public final class RuleJson {
             constraints(json.get("label_constraints")),
             texts(json, "location_labels"),
             text(json, "isolation_level"))
-        .checked();
+        .validate();
   }
 
   private static List<LabelConstraint> constraints(@Nullable Object json) {
     List<LabelConstraint> constraints = new ArrayList<>();
-    for (Map<String, ?> one : objects(json, "label_constraints")) {
+    for (Map<String, ?> element : objects(json, "label_constraints")) {
       constraints.add(
           new LabelConstraint(
-              text(one, "key"), LabelConstraint.Op.of(text(one, "op")), texts(one, "values")));
+              text(element, "key"), LabelConstraint.Op.of(text(element, "op")), texts(element, "values")));
     }
     return constraints;
   }
@@ -105,7 +105,7 @@ public final class RuleJson {
   public static RuleGroup group(Map<String, ?> json) {
     String id = text(json, "id");
     if (id.isEmpty()) {
-      throw PlacementException.content("group id is empty");
+      throw PlacementException.invalidRule("group id is empty");
     }
     return new RuleGroup(id, number(json, "index"), flag(json, "override"));
   }
@@ -148,14 +148,14 @@ public final class RuleJson {
     String type = text(json, "rule_type");
     require(type.equals(KEY_RANGE), "invalid rule type: " + type);
     List<RegionLabelRule.Label> labels = new ArrayList<>();
-    for (Map<String, ?> one : objects(json.get("labels"), "labels")) {
-      labels.add(labelOf(one, nowMillis));
+    for (Map<String, ?> element : objects(json.get("labels"), "labels")) {
+      labels.add(labelOf(element, nowMillis));
     }
     require(!labels.isEmpty(), "no region labels");
     List<KeyRange> ranges = new ArrayList<>();
-    for (Map<String, ?> one : objects(json.get("data"), "data")) {
-      byte[] start = key(one, "start_key");
-      byte[] end = key(one, "end_key");
+    for (Map<String, ?> element : objects(json.get("data"), "data")) {
+      byte[] start = key(element, "start_key");
+      byte[] end = key(element, "end_key");
       require(
           end.length == 0 || Bytes.compare(start, end) < 0,
           "endKey should be greater than startKey");
@@ -183,13 +183,13 @@ public final class RuleJson {
       long expires = startMillis + ReadableDuration.parse(ttl).toMillis();
       return new RegionLabelRule.Label(key, value, ttl, started, expires);
     } catch (DateTimeException | IllegalArgumentException e) {
-      throw PlacementException.label("ttl " + ttl + " is not a duration: " + e.getMessage());
+      throw PlacementException.invalidLabelRule("ttl " + ttl + " is not a duration: " + e.getMessage());
     }
   }
 
   private static void require(boolean condition, String message) {
     if (!condition) {
-      throw PlacementException.label(message);
+      throw PlacementException.invalidLabelRule(message);
     }
   }
 
@@ -203,7 +203,7 @@ public final class RuleJson {
     try {
       return HexFormat.of().parseHex(text.toLowerCase(Locale.ROOT));
     } catch (IllegalArgumentException e) {
-      throw PlacementException.content(name + " is not hexadecimal: " + text);
+      throw PlacementException.invalidRule(name + " is not hexadecimal: " + text);
     }
   }
 
@@ -226,7 +226,7 @@ public final class RuleJson {
           ? number.intValue()
           : Integer.parseInt(value.toString());
     } catch (NumberFormatException e) {
-      throw PlacementException.content(name + " is not a whole number: " + value);
+      throw PlacementException.invalidRule(name + " is not a whole number: " + value);
     }
   }
 
@@ -242,12 +242,12 @@ public final class RuleJson {
       return List.of();
     }
     if (!(json instanceof List<?> list)) {
-      throw PlacementException.content(name + " is not an array");
+      throw PlacementException.invalidRule(name + " is not an array");
     }
     List<Map<String, ?>> objects = new ArrayList<>();
-    for (Object one : list) {
-      if (!(one instanceof Map<?, ?> map)) {
-        throw PlacementException.content(name + " has a member that is not an object");
+    for (Object element : list) {
+      if (!(element instanceof Map<?, ?> map)) {
+        throw PlacementException.invalidRule(name + " has a member that is not an object");
       }
       Map<String, Object> typed = new LinkedHashMap<>();
       map.forEach((key, value) -> {

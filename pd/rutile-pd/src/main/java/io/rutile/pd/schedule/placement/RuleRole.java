@@ -23,7 +23,7 @@ public enum RuleRole {
         return role;
       }
     }
-    throw PlacementException.content("invalid role " + name);
+    throw PlacementException.invalidRule("invalid role " + name);
   }
 
   /** Whether a peer has this role. */

@@ -69,23 +69,23 @@ public final class RuleSet {
 
   private List<PlacementRule> applyOverrides(List<PlacementRule> covering) {
     List<PlacementRule> effective = new ArrayList<>();
-    List<PlacementRule> ofGroup = new ArrayList<>();
+    List<PlacementRule> groupRules = new ArrayList<>();
     String groupId = "";
     for (PlacementRule rule : covering) {
       if (!rule.groupId().equals(groupId)) {
-        effective.addAll(ofGroup);
-        ofGroup.clear();
+        effective.addAll(groupRules);
+        groupRules.clear();
         groupId = rule.groupId();
         if (group(groupId).override()) {
           effective.clear();
         }
       }
       if (rule.override()) {
-        ofGroup.clear();
+        groupRules.clear();
       }
-      ofGroup.add(rule);
+      groupRules.add(rule);
     }
-    effective.addAll(ofGroup);
+    effective.addAll(groupRules);
     return List.copyOf(effective);
   }
 
@@ -98,11 +98,11 @@ public final class RuleSet {
         throw PlacementException.invalidRuleList("no rule for " + range);
       }
       long leaders = effective.stream().filter(r -> r.role() == RuleRole.LEADER).count();
-      boolean votes = effective.stream().anyMatch(r -> r.role() == RuleRole.VOTER);
+      boolean hasVoter = effective.stream().anyMatch(r -> r.role() == RuleRole.VOTER);
       if (leaders > 1) {
         throw PlacementException.invalidRuleList("multiple leader replicas for " + range);
       }
-      if (leaders == 0 && !votes) {
+      if (leaders == 0 && !hasVoter) {
         throw PlacementException.invalidRuleList("needs at least one leader or voter for " + range);
       }
     }
@@ -117,7 +117,7 @@ public final class RuleSet {
     return byKey.get(new PlacementRule.Key(groupId, id));
   }
 
-  public List<PlacementRule> ofGroup(String groupId) {
+  public List<PlacementRule> rulesInGroup(String groupId) {
     Comparator<RuleGroup> order =
         Comparator.comparingInt(RuleGroup::index).thenComparing(RuleGroup::id);
     List<RuleGroup> owners = Lists.transform(rules, rule -> group(rule.groupId()));
@@ -138,13 +138,13 @@ public final class RuleSet {
   /** The configured group, or else one with the default settings. */
   public RuleGroup group(String id) {
     RuleGroup group = groups.get(id);
-    return group == null ? RuleGroup.plain(id) : group;
+    return group == null ? RuleGroup.withDefaults(id) : group;
   }
 
   /** Groups that are configured or have a rule, by index and id. */
   public List<RuleGroup> groups() {
     Map<String, RuleGroup> all = new TreeMap<>(groups);
-    rules.forEach(rule -> all.computeIfAbsent(rule.groupId(), RuleGroup::plain));
+    rules.forEach(rule -> all.computeIfAbsent(rule.groupId(), RuleGroup::withDefaults));
     List<RuleGroup> sorted = new ArrayList<>(all.values());
     sorted.sort(Comparator.comparingInt(RuleGroup::index).thenComparing(RuleGroup::id));
     return sorted;
@@ -163,7 +163,7 @@ public final class RuleSet {
   public List<PlacementRule> of(RegionInfo region) {
     return uniform != null
         ? uniform
-        : applyOverrides(index.around(region.startKey(), region.endKey()));
+        : applyOverrides(index.coveringRange(region.startKey(), region.endKey()));
   }
 
   /** Boundaries of rules strictly between two keys; an empty end is unbounded. */

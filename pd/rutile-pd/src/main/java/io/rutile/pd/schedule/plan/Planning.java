@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param random the source of randomness for picking candidates
  * @param rejectingLeaders stores to which no leader may be transferred
  * @param pinningLeaders stores from which no leader may be transferred
- * @param pinsHot whether a scheduler controls the placement of all hot regions
+ * @param pinsHotRegions whether a scheduler controls the placement of all hot regions
  * @param rules the placement rules, used only if they are enabled
  * @param hot load statistics; read-only here
  * @param dryRun the only stores that may get a peer, if this is a {@linkplain #asDryRun dry run}
@@ -41,7 +41,7 @@ public record Planning(
     RandomGenerator random,
     Set<Long> rejectingLeaders,
     Set<Long> pinningLeaders,
-    boolean pinsHot,
+    boolean pinsHotRegions,
     RuleSet rules,
     RegionLabels labels,
     HotPeers hot,
@@ -59,7 +59,7 @@ public record Planning(
         random,
         rejectingLeaders,
         pinningLeaders,
-        pinsHot,
+        pinsHotRegions,
         rules,
         labels,
         hot,
@@ -71,11 +71,11 @@ public record Planning(
   }
 
   /** Whether placement rules apply, rather than the {@code replication} section. */
-  public boolean byRules() {
+  public boolean usesPlacementRules() {
     return image.config().replication().enablePlacementRules();
   }
 
-  /** The region's fit to its rules. Only meaningful if {@link #byRules()}. */
+  /** The region's fit to its rules. Only meaningful if {@link #usesPlacementRules()}. */
   public RegionFit fit(RegionInfo region) {
     return RegionFitter.fit(rules.of(region), region, image);
   }
@@ -87,7 +87,7 @@ public record Planning(
 
   /** Whether balancers must not move the region, because another scheduler would move it back. */
   public boolean isPinned(RegionInfo region) {
-    return pinsHot && isHot(region);
+    return pinsHotRegions && isHot(region);
   }
 
   /**
@@ -97,20 +97,20 @@ public record Planning(
   public boolean mayLead(RegionInfo region, long storeId) {
     StoreInfo store = image.store(storeId);
     return store != null
-        && !store.damagedRegions().contains(region.id())
+        && !store.corruptRegions().contains(region.id())
         && StoreFilters.leaderTarget(this, store) == null
-        && (!byRules() || rulesLetLead(region, store));
+        && (!usesPlacementRules() || rulesAllowLeader(region, store));
   }
 
-  private boolean rulesLetLead(RegionInfo region, StoreInfo store) {
-    List<PlacementRule> applying = rules.of(region);
-    for (PlacementRule rule : applying) {
-      boolean leads = rule.role() == RuleRole.LEADER || rule.role() == RuleRole.VOTER;
-      if (leads && rule.admits(store)) {
+  private boolean rulesAllowLeader(RegionInfo region, StoreInfo store) {
+    List<PlacementRule> regionRules = rules.of(region);
+    for (PlacementRule rule : regionRules) {
+      boolean canLead = rule.role() == RuleRole.LEADER || rule.role() == RuleRole.VOTER;
+      if (canLead && rule.matchesStore(store)) {
         return true;
       }
     }
-    return applying.isEmpty();
+    return regionRules.isEmpty();
   }
 
   /**
@@ -119,11 +119,11 @@ public record Planning(
    */
   public OperatorBuilder plan(String description, OperatorKind kind, RegionInfo region) {
     boolean joint = schedule().enableJointConsensus();
-    return new OperatorBuilder(description, kind, region, ids, joint, new Bounds(this, region));
+    return new OperatorBuilder(description, kind, region, ids, joint, new StoreChecks(this, region));
   }
 
   /** The constraints that the stores' states impose on one region's operator. */
-  private record Bounds(Planning planning, RegionInfo region) implements OperatorBuilder.Stores {
+  private record StoreChecks(Planning planning, RegionInfo region) implements OperatorBuilder.Stores {
     @Override
     public boolean mayLead(long store) {
       return planning.mayLead(region, store);

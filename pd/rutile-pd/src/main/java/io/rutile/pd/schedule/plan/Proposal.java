@@ -17,12 +17,12 @@ public record Proposal(List<List<Operator>> groups, String reason, boolean block
   }
 
   /** Operators that must start together. */
-  public static Proposal together(List<Operator> operators) {
+  public static Proposal ofGroup(List<Operator> operators) {
     return new Proposal(List.of(List.copyOf(operators)), "", false);
   }
 
   /** Independent operators. */
-  public static Proposal each(List<Operator> operators) {
+  public static Proposal ofIndependent(List<Operator> operators) {
     return new Proposal(operators.stream().map(List::of).toList(), "", false);
   }
 
@@ -30,8 +30,8 @@ public record Proposal(List<List<Operator>> groups, String reason, boolean block
     return new Proposal(List.of(), reason, false);
   }
 
-  public static Proposal blocked(String obstacle) {
-    return new Proposal(List.of(), obstacle, true);
+  public static Proposal blocked(String reason) {
+    return new Proposal(List.of(), reason, true);
   }
 
   /**

@@ -15,27 +15,27 @@ public final class StoreFilters {
   /** Checks the target of a new peer. */
   public static @Nullable String peerTarget(Planning planning, StoreInfo store) {
     if (planning.dryRun() != null) {
-      return lastingPeerTarget(planning, store);
+      return permanentPeerTarget(planning, store);
     }
-    String reason = peerTargetBeyondLimit(planning, store);
-    return reason != null || planning.operators().hasStoreLimit(store, true, planning.image())
+    String reason = peerTargetIgnoringLimit(planning, store);
+    return reason != null || planning.operators().hasStoreLimitTokens(store, true, planning.image())
         ? reason
         : "add-peer store limit exceeded";
   }
 
   /** Like {@link #peerTarget}, but ignores the store limit. */
-  public static @Nullable String peerTargetBeyondLimit(Planning planning, StoreInfo store) {
-    String lasting = lastingPeerTarget(planning, store);
-    return lasting == null ? transientPeerTarget(planning, store) : lasting;
+  public static @Nullable String peerTargetIgnoringLimit(Planning planning, StoreInfo store) {
+    String permanent = permanentPeerTarget(planning, store);
+    return permanent == null ? transientPeerTarget(planning, store) : permanent;
   }
 
   /** Like {@link #peerTarget}, but ignores transient conditions. */
-  public static @Nullable String lastingPeerTarget(Planning planning, StoreInfo store) {
+  public static @Nullable String permanentPeerTarget(Planning planning, StoreInfo store) {
     ScheduleConfig config = planning.schedule();
     if (!store.isUp()) {
       return "store is not up";
     }
-    if (store.isTiFlash() && !planning.byRules()) {
+    if (store.isTiFlash() && !planning.usesPlacementRules()) {
       return "store accepts only learners placed by rules";
     }
     if (store.silentNanos(planning.image().nowNanos())
@@ -45,8 +45,8 @@ public final class StoreFilters {
     if (store.refusesSnapshots()) {
       return "store is full";
     }
-    StoreRegions held = planning.image().regions().onStore(store.id());
-    return store.isLowSpace(config.lowSpaceRatio(), held) ? "store is low on space" : null;
+    StoreRegions regions = planning.image().regions().onStore(store.id());
+    return store.isLowSpace(config.lowSpaceRatio(), regions) ? "store is low on space" : null;
   }
 
   private static @Nullable String transientPeerTarget(Planning planning, StoreInfo store) {
@@ -61,10 +61,10 @@ public final class StoreFilters {
     if (config.maxPendingPeerCount() > 0 && pending > config.maxPendingPeerCount()) {
       return "store has too many pending peers";
     }
-    return hasManySnapshots(planning, store) ? "store has too many snapshots" : null;
+    return hasTooManySnapshots(planning, store) ? "store has too many snapshots" : null;
   }
 
-  private static boolean hasManySnapshots(Planning planning, StoreInfo store) {
+  private static boolean hasTooManySnapshots(Planning planning, StoreInfo store) {
     long snapshots =
         Math.max(
             store.stats().getSendingSnapCount(),
@@ -82,10 +82,10 @@ public final class StoreFilters {
     if (store.stats().getIsBusy()) {
       return "store is busy";
     }
-    if (hasManySnapshots(planning, store)) {
+    if (hasTooManySnapshots(planning, store)) {
       return "store has too many snapshots";
     }
-    return planning.operators().hasStoreLimit(store, false, planning.image())
+    return planning.operators().hasStoreLimitTokens(store, false, planning.image())
         ? null
         : "remove-peer store limit exceeded";
   }

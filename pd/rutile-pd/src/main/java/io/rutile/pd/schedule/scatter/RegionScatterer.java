@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class RegionScatterer {
-  private static final long GROUP_NANOS = 180_000_000_000L;
+  private static final long GROUP_TTL_NANOS = 180_000_000_000L;
   private static final long CATCH_UP_NANOS = 10_000_000_000L;
-  private static final int GROUPS_MAX = 4096;
+  private static final int MAX_GROUPS = 4096;
   private static final String DESCRIPTION = "scatter-region";
   private static final String NO_LEADER = " has no leader";
   private static final String CATCHING_UP = " has peers that are catching up";
@@ -42,7 +42,7 @@ public final class RegionScatterer {
     private final Map<Long, Integer> leaders = new HashMap<>();
     private long usedNanos;
 
-    private void take(Set<Long> stores, long leader) {
+    private void recordPicks(Set<Long> stores, long leader) {
       stores.forEach(store -> peers.merge(store, 1, Integer::sum));
       if (leader != 0) {
         leaders.merge(leader, 1, Integer::sum);
@@ -78,18 +78,18 @@ public final class RegionScatterer {
       return Proposal.nothing("region " + region.id() + " is not healthy");
     }
     long now = planning.image().nowNanos();
-    groups.values().removeIf(group -> now - group.usedNanos > GROUP_NANOS);
+    groups.values().removeIf(group -> now - group.usedNanos > GROUP_TTL_NANOS);
     Group group =
         groups.computeIfAbsent(
             Hashing.murmur3_128().hashUnencodedChars(groupName), _ -> new Group());
-    if (groups.size() > GROUPS_MAX) {
+    if (groups.size() > MAX_GROUPS) {
       groups.pollFirstEntry();
     }
     group.usedNanos = now;
     OperatorBuilder builder =
         planning
             .plan(DESCRIPTION, OperatorKind.ADMIN, region)
-            .mayLead(Safeguard.of(planning, region)::admitsLeader);
+            .mayLead(Safeguard.of(planning, region)::allowsLeader);
     Set<Long> chosen = choosePeers(planning, region, group, builder);
     long leader = chooseLeader(planning, region, group, chosen);
     if (leader != 0) {
@@ -106,17 +106,17 @@ public final class RegionScatterer {
         && !planning.operators().isWithinStoreLimits(planning.image(), operator)) {
       return Proposal.nothing("store limit exceeded");
     }
-    group.take(chosen, leader);
+    group.recordPicks(chosen, leader);
     return operator == null ? Proposal.nothing("") : Proposal.of(operator);
   }
 
   /**
    * Whether a rejection reason is expected only briefly after a split, so that a retry can succeed.
    */
-  public static boolean isTransient(String refusal) {
-    return refusal.endsWith(NO_LEADER)
-        || refusal.endsWith(CATCHING_UP)
-        || refusal.endsWith(" not found");
+  public static boolean isTransient(String reason) {
+    return reason.endsWith(NO_LEADER)
+        || reason.endsWith(CATCHING_UP)
+        || reason.endsWith(" not found");
   }
 
   /**
@@ -126,18 +126,18 @@ public final class RegionScatterer {
    */
   private boolean isCatchingUp(ClusterImage image, RegionInfo region) {
     long now = image.nowNanos();
-    laggingSinceNanos.values().removeIf(since -> now - since > GROUP_NANOS);
-    boolean soon = !region.pendingPeers().isEmpty() && region.downPeers().isEmpty();
+    laggingSinceNanos.values().removeIf(since -> now - since > GROUP_TTL_NANOS);
+    boolean catchingUp = !region.pendingPeers().isEmpty() && region.downPeers().isEmpty();
     for (Peer peer : region.meta().getPeersList()) {
       if (region.isPending(peer.getId())) {
         long since = laggingSinceNanos.computeIfAbsent(peer.getStoreId(), _ -> now);
         StoreInfo store = image.store(peer.getStoreId());
-        soon &= store != null && !store.isDisconnected(now) && now - since < CATCH_UP_NANOS;
+        catchingUp &= store != null && !store.isDisconnected(now) && now - since < CATCH_UP_NANOS;
       } else {
         laggingSinceNanos.remove(peer.getStoreId());
       }
     }
-    return soon;
+    return catchingUp;
   }
 
   private static Set<Long> choosePeers(
@@ -145,14 +145,14 @@ public final class RegionScatterer {
     Set<Long> chosen = new HashSet<>();
     Safeguard safeguard = Safeguard.of(planning, region);
     for (Peer peer : region.voters()) {
-      long present = peer.getStoreId();
-      Predicate<StoreInfo> possible =
+      long currentStore = peer.getStoreId();
+      Predicate<StoreInfo> eligible =
           store ->
               !chosen.contains(store.id())
-                  && StoreFilters.peerTargetBeyondLimit(planning, store) == null
-                  && safeguard.admits(present, store);
-      boolean free = !chosen.contains(present);
-      long store = leastPicked(planning.image(), group, present, free, possible);
+                  && StoreFilters.peerTargetIgnoringLimit(planning, store) == null
+                  && safeguard.allowsMove(currentStore, store);
+      boolean free = !chosen.contains(currentStore);
+      long store = leastPicked(planning.image(), group, currentStore, free, eligible);
       chosen.add(store);
       if (store != peer.getStoreId()) {
         builder.addVoter(store).remove(peer.getStoreId());
@@ -164,21 +164,21 @@ public final class RegionScatterer {
   private static long leastPicked(
       ClusterImage image,
       Group group,
-      long present,
-      boolean presentIsFree,
-      Predicate<StoreInfo> possible) {
-    long best = present;
-    int fewest = presentIsFree ? picks(group.peers, present) : Integer.MAX_VALUE;
+      long currentStore,
+      boolean currentIsFree,
+      Predicate<StoreInfo> eligible) {
+    long best = currentStore;
+    int fewest = currentIsFree ? pickCount(group.peers, currentStore) : Integer.MAX_VALUE;
     for (StoreInfo store : image.liveStores()) {
-      if (picks(group.peers, store.id()) < fewest && possible.test(store)) {
+      if (pickCount(group.peers, store.id()) < fewest && eligible.test(store)) {
         best = store.id();
-        fewest = picks(group.peers, store.id());
+        fewest = pickCount(group.peers, store.id());
       }
     }
     return best;
   }
 
-  private static int picks(Map<Long, Integer> counts, @Nullable Long store) {
+  private static int pickCount(Map<Long, Integer> counts, @Nullable Long store) {
     return counts.getOrDefault(store, 0);
   }
 
@@ -188,10 +188,10 @@ public final class RegionScatterer {
     int fewest = Integer.MAX_VALUE;
     for (long id : chosen) {
       StoreInfo store = planning.image().store(id);
-      boolean possible = store != null && StoreFilters.leaderTarget(planning, store) == null;
-      int count = picks(group.leaders, id);
-      boolean stays = count == fewest && id == region.leaderStoreId();
-      if (possible && (count < fewest || stays)) {
+      boolean eligible = store != null && StoreFilters.leaderTarget(planning, store) == null;
+      int count = pickCount(group.leaders, id);
+      boolean keepsLeader = count == fewest && id == region.leaderStoreId();
+      if (eligible && (count < fewest || keepsLeader)) {
         best = id;
         fewest = count;
       }

@@ -78,31 +78,31 @@ final class Balance {
     ClusterImage image = planning.image();
     double ratio = planning.schedule().tolerantSizeRatio();
     if (ratio == 0) {
-      int most = 0;
+      int maxRegionCount = 0;
       for (StoreInfo store : image.liveStores()) {
-        most = Math.max(most, image.regions().onStore(store.id()).regionCount());
+        maxRegionCount = Math.max(maxRegionCount, image.regions().onStore(store.id()).regionCount());
       }
-      ratio = Math.max(MIN_TOLERANCE, most * ADJUST_RATIO);
+      ratio = Math.max(MIN_TOLERANCE, maxRegionCount * ADJUST_RATIO);
     }
     return (long) (ratio * Math.max(1, image.regions().averageSizeMib()));
   }
 
   /** A store with its region score once the running operators finish. */
-  record Ranked(StoreInfo store, StoreRegions held, double freeBytes, double score) {}
+  record ScoredStore(StoreInfo store, StoreRegions regions, double freeBytes, double score) {}
 
-  static List<Ranked> emptiestFirst(ClusterImage image, Influence influence) {
+  static List<ScoredStore> emptiestFirst(ClusterImage image, Influence influence) {
     List<StoreInfo> stores = image.liveStores();
-    List<Ranked> ranked = new ArrayList<>(stores.size());
+    List<ScoredStore> scored = new ArrayList<>(stores.size());
     for (StoreInfo store : stores) {
       double free = freeBytes(stores, store);
       long incoming = influence.of(store.id()).regionSizeMib();
-      StoreRegions held = image.regions().onStore(store.id());
+      StoreRegions regions = image.regions().onStore(store.id());
       double score =
-          StoreScores.regionScore(store, held, image.config().schedule(), incoming, free);
-      ranked.add(new Ranked(store, held, free, score));
+          StoreScores.regionScore(store, regions, image.config().schedule(), incoming, free);
+      scored.add(new ScoredStore(store, regions, free, score));
     }
-    ranked.sort(Comparator.comparingDouble(Ranked::score));
-    return ranked;
+    scored.sort(Comparator.comparingDouble(ScoredStore::score));
+    return scored;
   }
 
   /**
@@ -112,37 +112,37 @@ final class Balance {
    * never settle among stores that share a disk.
    */
   private static double freeBytes(List<StoreInfo> stores, StoreInfo store) {
-    double own = store.freeSpace().meanBytes();
+    double storeFreeBytes = store.freeSpace().meanBytes();
     for (StoreInfo other : stores) {
-      if (Math.abs(other.freeSpace().meanBytes() - own) <= noiseBytes(store, other)) {
+      if (Math.abs(other.freeSpace().meanBytes() - storeFreeBytes) <= noiseBytes(store, other)) {
         return other.freeSpace().meanBytes();
       }
     }
-    return own;
+    return storeFreeBytes;
   }
 
-  private static double noiseBytes(StoreInfo one, StoreInfo other) {
-    return FREE_SPACE_NOISE * Math.min(one.stats().getCapacity(), other.stats().getCapacity());
+  private static double noiseBytes(StoreInfo store, StoreInfo other) {
+    return FREE_SPACE_NOISE * Math.min(store.stats().getCapacity(), other.stats().getCapacity());
   }
 
   /**
    * Whether a region should move. The comparison is the same as for leaders, but moves in flight
    * are amplified because they take longer.
    */
-  static boolean movesRegion(
+  static boolean shouldMoveRegion(
       Influence influence,
       RecentMoves recent,
       ScheduleConfig config,
-      Ranked from,
-      Ranked to,
+      ScoredStore from,
+      ScoredStore to,
       long tolerance) {
     if (from.score <= to.score) {
       return false;
     }
     StoreInfo source = from.store;
     StoreInfo target = to.store;
-    long out = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
-    long in = Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
+    long sourceInfluence = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
+    long targetInfluence = Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
     double sourceFree = from.freeBytes;
     double targetFree = to.freeBytes;
     if (sourceFree != targetFree) {
@@ -152,14 +152,14 @@ final class Balance {
       sourceFree += diskBytes(from, tolerance + Math.max(0, -recent.gainedMib(source.id())));
       targetFree -= diskBytes(from, tolerance + Math.max(0, recent.gainedMib(target.id())));
     }
-    return StoreScores.regionScore(source, from.held, config, -out - tolerance, sourceFree)
-        > StoreScores.regionScore(target, to.held, config, in + tolerance, targetFree);
+    return StoreScores.regionScore(source, from.regions, config, -sourceInfluence - tolerance, sourceFree)
+        > StoreScores.regionScore(target, to.regions, config, targetInfluence + tolerance, targetFree);
   }
 
   /** The disk space that regions of this size take, at the store's compression ratio. */
-  private static double diskBytes(Ranked ranked, long sizeMib) {
-    double held = ranked.held.regionSizeMib() * MIB;
-    long used = ranked.store.stats().getUsedSize();
-    return sizeMib * MIB * (used > 0 && used < held ? used / held : 1);
+  private static double diskBytes(ScoredStore scored, long sizeMib) {
+    double regionBytes = scored.regions.regionSizeMib() * MIB;
+    long used = scored.store.stats().getUsedSize();
+    return sizeMib * MIB * (used > 0 && used < regionBytes ? used / regionBytes : 1);
   }
 }

@@ -50,10 +50,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   /** The number of heartbeats until a move shows in the statistics. */
   private static final int LAG_REPORTS = 3;
 
-  private static final long NANOS = 1_000_000_000L;
-  private static final long MIN_LAG_NANOS = 60 * NANOS;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
+  private static final long MIN_LAG_NANOS = 60 * NANOS_PER_SECOND;
 
-  private static final long OVERLOAD_NANOS = 300 * NANOS;
+  private static final long OVERLOAD_NANOS = 300 * NANOS_PER_SECOND;
 
   /**
    * The idle time after which the cluster counts as settled. It leaves time to act on an overload
@@ -69,10 +69,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   /** A store with this multiple of the mean load transfers leaders away after a minute. */
   private static final double HIGH_RATIO = 1.2;
 
-  private static final long HIGH_NANOS = 60 * NANOS;
+  private static final long HIGH_NANOS = 60 * NANOS_PER_SECOND;
 
   /** A peer with less than this share of its store's mean load per region is not moved. */
-  private static final double LUKEWARM_RATIO = 0.9;
+  private static final double MIN_PEER_LOAD_RATIO = 0.9;
 
   /** The kinds of load that are balanced separately. */
   private enum LoadKind {
@@ -91,7 +91,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   /** A move that the statistics do not reflect yet. */
   private record Pending(LoadKind loadKind, Operator operator, HotPeer peer, long target) {
-    boolean isOver(Planning planning) {
+    boolean isExpired(Planning planning) {
       if (operator.isRunning()) {
         return planning.operators().operator(operator.regionId()) != operator;
       }
@@ -100,14 +100,14 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     }
 
     private long lagNanos() {
-      return Math.max(MIN_LAG_NANOS, LAG_REPORTS * peer.intervalSeconds() * NANOS);
+      return Math.max(MIN_LAG_NANOS, LAG_REPORTS * peer.intervalSeconds() * NANOS_PER_SECOND);
     }
 
     /**
      * The fraction of the move that the stores' statistics do not reflect yet, decaying from 1 to
      * 0.
      */
-    double hidden(long nowNanos) {
+    double unreflected(long nowNanos) {
       return operator.isRunning()
           ? 1
           : Math.max(0, 1 - (double) (nowNanos - operator.endNanos()) / lagNanos());
@@ -129,20 +129,20 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       Dimension first,
       Dimension second,
       Map<Long, Load> loads,
-      List<Long> coolestFirst,
-      LongToDoubleFunction secondNorms) {}
+      List<Long> storesByLoad,
+      LongToDoubleFunction secondBaselines) {}
 
   /**
    * The search backoff of an overloaded store that has had nothing to move since {@code
    * sinceNanos}, and its load at that time. The store is searched less and less often, because the
    * stores of a smaller zone stay overloaded forever.
    */
-  private record Stuck(long sinceNanos, long searchedNanos, double load) {
+  private record SearchBackoff(long sinceNanos, long searchedNanos, double load) {
     private static final int WAIT_DIVISOR = 4;
-    private static final long MAX_WAIT_NANOS = 120 * NANOS;
-    private static final double CLEAR_RISE = 1.1;
+    private static final long MAX_WAIT_NANOS = 120 * NANOS_PER_SECOND;
+    private static final double RESET_RATIO = 1.1;
 
-    boolean waits(long nowNanos) {
+    boolean shouldWait(long nowNanos) {
       return nowNanos - searchedNanos
           < Math.min(MAX_WAIT_NANOS, (searchedNanos - sinceNanos) / WAIT_DIVISOR);
     }
@@ -150,7 +150,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private final HotSettings settings;
   private final Map<Overload, Long> overloadedSince = new HashMap<>();
-  private final Map<Overload, Stuck> stuck = new HashMap<>();
+  private final Map<Overload, SearchBackoff> backoffs = new HashMap<>();
   private final Map<Long, Pending> pending = new HashMap<>();
 
   BalanceHotRegionScheduler(Map<String, ?> settings) {
@@ -186,8 +186,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   @Override
   public Proposal propose(Planning planning) {
-    stuck.keySet().retainAll(overloadedSince.keySet());
-    pending.values().removeIf(move -> move.isOver(planning));
+    backoffs.keySet().retainAll(overloadedSince.keySet());
+    pending.values().removeIf(move -> move.isExpired(planning));
     if (!planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
       return Proposal.nothing("hot-region-schedule-limit is reached");
     }
@@ -213,38 +213,38 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    * finished move immediately, and its own statistics only gradually, so the greater is used.
    */
   private Map<Long, Load> loads(Planning planning, LoadKind loadKind) {
-    Map<Long, Load> carried = new HashMap<>();
+    Map<Long, Load> hotPeerLoads = new HashMap<>();
     Map<Long, Load> reported = new HashMap<>();
     for (StoreInfo store : planning.image().liveStores()) {
       if (store.isUp() && !store.isTiFlash()) {
-        carried.put(
-            store.id(), planning.hot().carried(loadKind.kind, store.id(), loadKind.byLeaders));
-        reported.put(store.id(), planning.hot().reported(loadKind.kind, store.id()));
+        hotPeerLoads.put(
+            store.id(), planning.hot().hotPeerLoad(loadKind.kind, store.id(), loadKind.byLeaders));
+        reported.put(store.id(), planning.hot().reportedLoad(loadKind.kind, store.id()));
       }
     }
     for (Pending move : pending.values()) {
       if (move.loadKind == loadKind) {
-        double hidden = move.hidden(planning.image().nowNanos());
-        shift(reported, move.peer.storeId(), move, -hidden);
-        shift(reported, move.target, move, hidden);
+        double unreflected = move.unreflected(planning.image().nowNanos());
+        shift(reported, move.peer.storeId(), move, -unreflected);
+        shift(reported, move.target, move, unreflected);
         if (move.operator.isRunning()) {
           shift(
-              carried,
+              hotPeerLoads,
               move.peer.storeId(),
               move,
-              carries(planning, move.peer.storeId(), move) ? -1 : 0);
-          shift(carried, move.target, move, carries(planning, move.target, move) ? 0 : 1);
+              includesPeer(planning, move.peer.storeId(), move) ? -1 : 0);
+          shift(hotPeerLoads, move.target, move, includesPeer(planning, move.target, move) ? 0 : 1);
         }
       }
     }
     if (loadKind != LoadKind.WRITE_LEADER) {
-      carried.replaceAll((store, load) -> load.atLeast(loadOf(reported, store)));
+      hotPeerLoads.replaceAll((store, load) -> load.max(loadOf(reported, store)));
     }
-    return carried;
+    return hotPeerLoads;
   }
 
   /** Whether the store's hot peer total includes the moving peer. */
-  private static boolean carries(Planning planning, long store, Pending move) {
+  private static boolean includesPeer(Planning planning, long store, Pending move) {
     LoadKind loadKind = move.loadKind;
     HotPeer peer = planning.hot().peer(loadKind.kind, store, move.peer.regionId());
     return peer != null && (peer.leader() || !loadKind.byLeaders);
@@ -258,45 +258,45 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       Planning planning, LoadKind loadKind, int dimension, Map<Long, Load> loads) {
     Dimension first = dimensions(loadKind).get(dimension);
     double mean = mean(loads, first);
-    LongToDoubleFunction norms = norms(planning, loadKind, loads, first);
+    LongToDoubleFunction baselines = baselines(planning, loadKind, loads, first);
     List<Long> sources = new ArrayList<>(loads.keySet());
     sources.removeIf(store ->
         mean < loadKind.kind.threshold().of(first)
             || loadOf(loads, store).of(first)
-                <= norms.applyAsDouble(store) * settings.srcToleranceRatio());
-    noteOverloads(loadKind, dimension, sources, planning.image().nowNanos());
+                <= baselines.applyAsDouble(store) * settings.srcToleranceRatio());
+    recordOverloads(loadKind, dimension, sources, planning.image().nowNanos());
     sources.sort(
         Comparator.comparingDouble((Long store) -> loadOf(loads, store).of(first)).reversed());
-    List<Long> coolestFirst = new ArrayList<>(loads.keySet());
-    coolestFirst.sort(Comparator.comparingDouble(store -> loadOf(loads, store).of(first)));
+    List<Long> storesByLoad = new ArrayList<>(loads.keySet());
+    storesByLoad.sort(Comparator.comparingDouble(store -> loadOf(loads, store).of(first)));
     Dimension second = dimensions(loadKind).get(1 - dimension);
     Search search =
         new Search(
-            loadKind, first, second, loads, coolestFirst, norms(planning, loadKind, loads, second));
+            loadKind, first, second, loads, storesByLoad, baselines(planning, loadKind, loads, second));
     long now = planning.image().nowNanos();
     double margin = planning.operators().isIdleFor(SETTLED_NANOS, now) ? SETTLED_MARGIN : 0;
     for (long source : sources) {
       Overload overload = new Overload(loadKind, dimension, source);
       long overloadNanos = now - overloadedSince.getOrDefault(overload, now);
-      boolean lasting = overloadNanos >= OVERLOAD_NANOS;
-      double early = overloadNanos >= HIGH_NANOS ? HIGH_RATIO : URGENT_RATIO;
-      double least = lasting ? settings.srcToleranceRatio() + margin : early;
+      boolean sustained = overloadNanos >= OVERLOAD_NANOS;
+      double earlyRatio = overloadNanos >= HIGH_NANOS ? HIGH_RATIO : URGENT_RATIO;
+      double minRatio = sustained ? settings.srcToleranceRatio() + margin : earlyRatio;
       double load = loadOf(loads, source).of(first);
-      Stuck last = stuck.get(overload);
-      if (last == null || load > last.load * Stuck.CLEAR_RISE) {
-        last = new Stuck(now, now, load);
+      SearchBackoff last = backoffs.get(overload);
+      if (last == null || load > last.load * SearchBackoff.RESET_RATIO) {
+        last = new SearchBackoff(now, now, load);
       }
-      if (load < norms.applyAsDouble(source) * least || last.waits(now)) {
+      if (load < baselines.applyAsDouble(source) * minRatio || last.shouldWait(now)) {
         continue;
       }
       Candidate best =
-          bestMove(planning, search, source, lasting, settings.greatDecRatio() - margin);
+          bestMove(planning, search, source, sustained, settings.greatDecRatio() - margin);
       if (best != null) {
-        stuck.remove(overload);
+        backoffs.remove(overload);
         return best;
       }
-      if (lasting) {
-        stuck.put(overload, new Stuck(last.sinceNanos, now, last.load));
+      if (sustained) {
+        backoffs.put(overload, new SearchBackoff(last.sinceNanos, now, last.load));
       }
     }
     return null;
@@ -307,11 +307,11 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    * also shifts reads to a third store.
    */
   private @Nullable Candidate bestMove(
-      Planning planning, Search search, long source, boolean lasting, double maxRatio) {
-    if (!lasting && !search.loadKind.byLeaders) {
+      Planning planning, Search search, long source, boolean sustained, double maxRatio) {
+    if (!sustained && !search.loadKind.byLeaders) {
       return null;
     }
-    List<HotPeer> peers = movable(planning, search.loadKind, source, search.first);
+    List<HotPeer> peers = movablePeers(planning, search.loadKind, source, search.first);
     peers.sort(Comparator.comparing(HotPeer::leader));
     Candidate best = null;
     for (HotPeer peer : peers) {
@@ -319,7 +319,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
         break;
       }
       Candidate candidate =
-          bestTarget(planning, search, peer, lasting, best == null ? maxRatio : best.ratio);
+          bestTarget(planning, search, peer, sustained, best == null ? maxRatio : best.ratio);
       if (candidate != null && (best == null || candidate.ratio < best.ratio)) {
         best = candidate;
       }
@@ -327,7 +327,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return best;
   }
 
-  private void noteOverloads(LoadKind loadKind, int dimension, List<Long> stores, long nowNanos) {
+  private void recordOverloads(LoadKind loadKind, int dimension, List<Long> stores, long nowNanos) {
     overloadedSince
         .keySet()
         .removeIf(old ->
@@ -341,7 +341,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    * the store's zone if that is lower. Replicas seldom leave their zone, so the cluster's mean
    * would hide a hot spot in a zone with more stores.
    */
-  private static LongToDoubleFunction norms(
+  private static LongToDoubleFunction baselines(
       Planning planning, LoadKind loadKind, Map<Long, Load> loads, Dimension dimension) {
     double mean = mean(loads, dimension);
     List<String> labels = planning.image().config().replication().locationLabels();
@@ -380,7 +380,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return loads.getOrDefault(store, Load.NONE);
   }
 
-  private List<HotPeer> movable(
+  private List<HotPeer> movablePeers(
       Planning planning, LoadKind loadKind, long source, Dimension dimension) {
     long minDegree = planning.schedule().hotRegionCacheHitsThreshold();
     List<HotPeer> peers = new ArrayList<>();
@@ -402,27 +402,27 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   private @Nullable Candidate bestTarget(
-      Planning planning, Search search, HotPeer peer, boolean lasting, double maxRatio) {
+      Planning planning, Search search, HotPeer peer, boolean sustained, double maxRatio) {
     RegionInfo region = planning.image().regions().region(peer.regionId());
     Dimension first = search.first;
-    double least =
+    double minLoad =
         Math.max(search.loadKind.kind.threshold().of(first), settings.minRates().of(first));
-    if (region == null || peer.load().of(first) < least) {
+    if (region == null || peer.load().of(first) < minLoad) {
       return null;
     }
     double sourceLoad = loadOf(search.loads, peer.storeId()).of(first);
-    boolean mayCopy =
-        lasting
+    boolean mayMovePeer =
+        sustained
             && search.loadKind != LoadKind.WRITE_LEADER
-            && !isLukewarm(planning, peer, first, sourceLoad);
+            && !isTooColdToMove(planning, peer, first, sourceLoad);
     Safeguard safeguard = null;
-    for (long target : search.coolestFirst) {
+    for (long target : search.storesByLoad) {
       double ratio = (loadOf(search.loads, target).of(first) + peer.load().of(first)) / sourceLoad;
       if (ratio > maxRatio) {
         return null;
       }
       if (target == peer.storeId()
-          || (!mayCopy && region.peerOnStore(target) == null)
+          || (!mayMovePeer && region.peerOnStore(target) == null)
           || overloadsSecond(search, peer, target)) {
         continue;
       }
@@ -441,10 +441,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    * Whether the peer is too cold to be worth a snapshot. Region balance would replace it with an
    * average one, and so undo the move.
    */
-  private static boolean isLukewarm(
+  private static boolean isTooColdToMove(
       Planning planning, HotPeer peer, Dimension dimension, double storeLoad) {
     int regions = planning.image().regions().onStore(peer.storeId()).regionCount();
-    return peer.load().of(dimension) * regions < storeLoad * LUKEWARM_RATIO;
+    return peer.load().of(dimension) * regions < storeLoad * MIN_PEER_LOAD_RATIO;
   }
 
   private boolean overloadsSecond(Search search, HotPeer peer, long target) {
@@ -452,7 +452,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     double allowed =
         Math.max(
             loadOf(search.loads, peer.storeId()).of(search.second),
-            search.secondNorms.applyAsDouble(target) * settings.dstToleranceRatio());
+            search.secondBaselines.applyAsDouble(target) * settings.dstToleranceRatio());
     return moved > 0 && loadOf(search.loads, target).of(search.second) + moved > allowed;
   }
 
@@ -468,31 +468,31 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       return null;
     }
     String description = loadKind == LoadKind.READ ? "hot-read" : "hot-write";
-    Peer present = region.peerOnStore(targetId);
-    if (loadKind.byLeaders && present != null) {
-      boolean possible =
-          !RegionInfo.isLearner(present)
+    Peer targetPeer = region.peerOnStore(targetId);
+    if (loadKind.byLeaders && targetPeer != null) {
+      boolean allowed =
+          !RegionInfo.isLearner(targetPeer)
               && !planning.pinningLeaders().contains(peer.storeId())
               && StoreFilters.leaderTarget(planning, target) == null
-              && safeguard.admitsLeader(targetId);
-      return possible
+              && safeguard.allowsLeader(targetId);
+      return allowed
           ? planning
               .plan("transfer-" + description + "-leader", OperatorKind.HOT_REGION, region)
               .leader(targetId)
               .build()
           : null;
     }
-    boolean possible =
+    boolean allowed =
         region.sizeMib() <= planning.schedule().maxMovableHotPeerSize()
-            && safeguard.admits(peer.storeId(), target)
+            && safeguard.allowsMove(peer.storeId(), target)
             && StoreFilters.peerTarget(planning, target) == null;
-    if (!possible) {
+    if (!allowed) {
       return null;
     }
     OperatorBuilder builder =
         planning
             .plan("move-" + description + "-peer", OperatorKind.HOT_REGION, region)
-            .mayLead(safeguard::admitsLeader)
+            .mayLead(safeguard::allowsLeader)
             .remove(peer.storeId());
     if (peer.learner()) {
       return builder.addLearner(targetId).build();

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 public final class BalanceLeaderScheduler implements Scheduler {
   static final String NAME = "balance-leader-scheduler";
 
-  private static final int TRIES = 10;
+  private static final int MAX_TRIES = 10;
 
   /**
    * Limits the attempts across all sources. When a store is added, all other stores are sources,
    * and few of their leaders can move to it.
    */
-  private static final int TOTAL_TRIES = 100;
+  private static final int MAX_TOTAL_TRIES = 100;
 
   private static final String BATCH = "batch";
   private static final int DEFAULT_BATCH = 4;
@@ -95,10 +95,10 @@ public final class BalanceLeaderScheduler implements Scheduler {
     }
     return operators.isEmpty()
         ? Proposal.nothing("leaders are balanced")
-        : Proposal.each(operators);
+        : Proposal.ofIndependent(operators);
   }
 
-  private @Nullable Operator next(Planning planning, Influence influence, List<Operator> before) {
+  private @Nullable Operator next(Planning planning, Influence influence, List<Operator> planned) {
     ClusterImage image = planning.image();
     long tolerance = Balance.leaderTolerance(planning);
     List<StoreInfo> stores = image.liveStores();
@@ -117,10 +117,10 @@ public final class BalanceLeaderScheduler implements Scheduler {
     }
     sources.sort(Comparator.comparingDouble(Source::score).reversed());
     for (Source source : sources) {
-      for (int i = 0; i < Math.clamp(TOTAL_TRIES / sources.size(), 1, TRIES); i++) {
+      for (int i = 0; i < Math.clamp(MAX_TOTAL_TRIES / sources.size(), 1, MAX_TRIES); i++) {
         Operator operator = transferOut(planning, influence, source.store, tolerance);
         if (operator != null
-            && before.stream().noneMatch(other -> other.regionId() == operator.regionId())) {
+            && planned.stream().noneMatch(other -> other.regionId() == operator.regionId())) {
           return operator;
         }
       }
@@ -148,7 +148,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
           || Balance.leaderTargetScore(image, influence, store, tolerance) >= sourceScore
           || region.isDownOrPendingOn(store.id())
           || !planning.mayLead(region, store.id())
-          || !Safeguard.of(planning, region).admitsLeader(store.id())
+          || !Safeguard.of(planning, region).allowsLeader(store.id())
           || (planning.isHot(region) && !keepsLoadEven(planning, influence, region, store))) {
         continue;
       }

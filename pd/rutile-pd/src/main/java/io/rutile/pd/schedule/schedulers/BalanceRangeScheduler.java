@@ -52,7 +52,7 @@ public final class BalanceRangeScheduler implements Scheduler {
     List<RangeJob> jobs = parse(settings);
     long id = jobs.isEmpty() ? 1 : jobs.getLast().id() + 1;
     RangeJob job = RangeJob.create(id, input, ranges, now);
-    if (jobs.stream().anyMatch(other -> !other.isOver() && other.alias().equals(job.alias()))) {
+    if (jobs.stream().anyMatch(other -> !other.hasEnded() && other.alias().equals(job.alias()))) {
       throw new SchedulerException("job already exists");
     }
     jobs.add(job);
@@ -65,11 +65,11 @@ public final class BalanceRangeScheduler implements Scheduler {
     for (int i = 0; i < jobs.size(); i++) {
       RangeJob job = jobs.get(i);
       if (job.id() == id) {
-        if (job.isOver()) {
+        if (job.hasEnded()) {
           throw new SchedulerException(
               "The job:" + id + " has been completed and cannot be cancelled.");
         }
-        jobs.set(i, job.over(RangeJob.CANCELLED, now));
+        jobs.set(i, job.withEnded(RangeJob.CANCELLED, now));
         return new BalanceRangeScheduler(jobs).settings();
       }
     }
@@ -86,9 +86,9 @@ public final class BalanceRangeScheduler implements Scheduler {
     return Map.of(JOBS, jobs.stream().map(RangeJob::toJson).toList());
   }
 
-  private @Nullable RangeJob open() {
+  private @Nullable RangeJob currentJob() {
     for (RangeJob job : jobs) {
-      if (!job.isOver()) {
+      if (!job.hasEnded()) {
         return job;
       }
     }
@@ -100,14 +100,14 @@ public final class BalanceRangeScheduler implements Scheduler {
     Instant now = Instant.ofEpochMilli(wallMillis);
     List<RangeJob> next = new ArrayList<>(jobs);
     next.removeIf(job -> job.ended() != null && job.ended().plus(RETENTION).isBefore(now));
-    RangeJob job = open();
+    RangeJob job = currentJob();
     Instant started = job == null ? null : job.started();
     if (job != null && started == null) {
-      next.set(next.indexOf(job), job.begun(now));
+      next.set(next.indexOf(job), job.withStarted(now));
     } else if (job != null
         && started != null
         && (isBalanced || started.plusNanos(job.timeoutNanos()).isBefore(now))) {
-      next.set(next.indexOf(job), job.over(RangeJob.FINISHED, now));
+      next.set(next.indexOf(job), job.withEnded(RangeJob.FINISHED, now));
     }
     return next.equals(jobs) ? null : new BalanceRangeScheduler(next).settings();
   }
@@ -119,22 +119,22 @@ public final class BalanceRangeScheduler implements Scheduler {
 
   @Override
   public Proposal propose(Planning planning) {
-    RangeJob job = open();
+    RangeJob job = currentJob();
     if (job == null || job.started() == null || isBalanced) {
       return Proposal.nothing("no job is running");
     }
-    boolean columnar = job.engine().equals("tiflash");
+    boolean isTiFlash = job.engine().equals("tiflash");
     RangeSpread spread =
         RangeSpread.of(
-            planning, "balance-range", job.ranges(), store -> store.isTiFlash() == columnar);
+            planning, "balance-range", job.ranges(), store -> store.isTiFlash() == isTiFlash);
     if (spread.isMoving()) {
       return Proposal.nothing("a region of the range is being moved");
     }
     Operator operator =
         switch (job.rule()) {
-          case RangeJob.LEADERS -> spread.leaders();
-          case RangeJob.LEARNERS -> spread.peers(RegionInfo::isLearner);
-          default -> spread.peers(peer -> true);
+          case RangeJob.LEADERS -> spread.balanceLeaders();
+          case RangeJob.LEARNERS -> spread.balancePeers(RegionInfo::isLearner);
+          default -> spread.balancePeers(peer -> true);
         };
     isBalanced = operator == null;
     return operator == null ? Proposal.nothing("the range is balanced") : Proposal.of(operator);

@@ -15,7 +15,7 @@ import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.pd.schedule.plan.StoreFilters;
-import io.rutile.pd.schedule.schedulers.Balance.Ranked;
+import io.rutile.pd.schedule.schedulers.Balance.ScoredStore;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,7 +35,7 @@ public final class BalanceRegionScheduler implements Scheduler {
   public static final String NAME = "balance-region-scheduler";
 
   /** The description of this scheduler's operators. */
-  public static final String MOVE = "balance-region";
+  public static final String OPERATOR_DESCRIPTION = "balance-region";
 
   private static final int MAX_TRIES = 10;
   private static final long BACKOFF_NANOS_PER_STORE = 500_000_000L;
@@ -89,39 +89,39 @@ public final class BalanceRegionScheduler implements Scheduler {
     ClusterImage image = planning.image();
     recent.expire(image.nowNanos());
     Influence influence = planning.operators().influence(image);
-    List<Ranked> stores = Balance.emptiestFirst(image, influence);
-    List<Ranked> targets = new ArrayList<>(stores);
+    List<ScoredStore> stores = Balance.emptiestFirst(image, influence);
+    List<ScoredStore> targets = new ArrayList<>(stores);
     targets.removeIf(target -> StoreFilters.peerTarget(planning, target.store()) != null);
     long tolerance = Balance.sizeTolerance(planning);
     failedNanos
         .values()
-        .removeIf(at -> image.nowNanos() - at >= stores.size() * BACKOFF_NANOS_PER_STORE);
-    for (Ranked source : stores.reversed()) {
+        .removeIf(failedAt -> image.nowNanos() - failedAt >= stores.size() * BACKOFF_NANOS_PER_STORE);
+    for (ScoredStore source : stores.reversed()) {
       if (StoreFilters.peerSource(planning, source.store()) != null) {
         continue;
       }
-      int worthwhile = targets.size();
-      while (worthwhile > 0
-          && !Balance.movesRegion(
+      int targetCount = targets.size();
+      while (targetCount > 0
+          && !Balance.shouldMoveRegion(
               influence,
               recent,
               planning.schedule(),
               source,
-              targets.get(worthwhile - 1),
+              targets.get(targetCount - 1),
               tolerance)) {
-        worthwhile--;
+        targetCount--;
       }
-      if (worthwhile == 0) {
+      if (targetCount == 0) {
         continue;
       }
-      int draws = failedNanos.containsKey(source.store().id()) ? 1 : MAX_TRIES;
-      for (int i = 0; i < draws; i++) {
+      int attempts = failedNanos.containsKey(source.store().id()) ? 1 : MAX_TRIES;
+      for (int i = 0; i < attempts; i++) {
         RegionInfo region = pick(planning, source.store());
         Operator operator =
             region == null
                 ? null
                 : move(
-                    planning, influence, targets.subList(0, worthwhile), source, region, tolerance);
+                    planning, influence, targets.subList(0, targetCount), source, region, tolerance);
         if (operator != null) {
           failedNanos.remove(source.store().id());
           return Proposal.of(operator);
@@ -137,9 +137,9 @@ public final class BalanceRegionScheduler implements Scheduler {
    * learners.
    */
   private @Nullable RegionInfo pick(Planning planning, StoreInfo source) {
-    StoreRegions held = planning.image().regions().onStore(source.id());
+    StoreRegions regions = planning.image().regions().onStore(source.id());
     for (LongTree<Boolean> set :
-        List.of(held.pending(), held.followers(), held.leaders(), held.learners())) {
+        List.of(regions.pending(), regions.followers(), regions.leaders(), regions.learners())) {
       RegionInfo region = RandomRegion.of(planning, ranges, set);
       if (region != null && isMovable(planning, region)) {
         return region;
@@ -161,34 +161,34 @@ public final class BalanceRegionScheduler implements Scheduler {
   private @Nullable Operator move(
       Planning planning,
       Influence influence,
-      List<Ranked> emptiestFirst,
-      Ranked from,
+      List<ScoredStore> emptiestFirst,
+      ScoredStore from,
       RegionInfo region,
-      long leastTolerance) {
+      long minTolerance) {
     StoreInfo source = from.store();
     Safeguard safeguard = Safeguard.of(planning, region);
     Peer peer = region.peerOnStore(source.id());
     long tolerance =
-        Math.max(region.sizeMib(), leastTolerance)
+        Math.max(region.sizeMib(), minTolerance)
             * (recent.justMoved(region.id(), planning.image().nowNanos()) ? JUST_MOVED_FACTOR : 1);
-    for (Ranked to : emptiestFirst) {
+    for (ScoredStore to : emptiestFirst) {
       StoreInfo target = to.store();
-      boolean possible =
-          safeguard.admits(source.id(), target)
+      boolean allowed =
+          safeguard.allowsMove(source.id(), target)
               && (!planning.isHot(region)
                   || planning.hot().moveKeepsBalance(region.id(), source.id(), target.id()));
-      if (!possible || peer == null) {
+      if (!allowed || peer == null) {
         continue;
       }
-      if (!Balance.movesRegion(influence, recent, planning.schedule(), from, to, tolerance)) {
+      if (!Balance.shouldMoveRegion(influence, recent, planning.schedule(), from, to, tolerance)) {
         return null;
       }
-      OperatorBuilder builder = planning.plan(MOVE, OperatorKind.REGION, region);
+      OperatorBuilder builder = planning.plan(OPERATOR_DESCRIPTION, OperatorKind.REGION, region);
       Operator operator =
           (RegionInfo.isLearner(peer)
                   ? builder.addLearner(target.id())
                   : builder.addVoter(target.id()))
-              .mayLead(safeguard::admitsLeader)
+              .mayLead(safeguard::allowsLeader)
               .remove(source.id())
               .build();
       if (operator != null) {

@@ -24,7 +24,7 @@ public final class EvictSlowStoreScheduler implements Scheduler {
   private static final int DEFAULT_RECOVERY_SECONDS = 1800;
   private static final long EVICT_SCORE = 100;
   private static final long RECOVERED_SCORE = 1;
-  private static final long NANOS = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private final int recoverySeconds;
   private final int batch;
@@ -107,6 +107,6 @@ public final class EvictSlowStoreScheduler implements Scheduler {
       healthySinceNanos = now;
     }
     isHealthy = healthy;
-    return healthy && now - healthySinceNanos >= recoverySeconds * NANOS;
+    return healthy && now - healthySinceNanos >= recoverySeconds * NANOS_PER_SECOND;
   }
 }

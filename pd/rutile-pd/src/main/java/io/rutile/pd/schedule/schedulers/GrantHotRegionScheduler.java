@@ -117,21 +117,21 @@ public final class GrantHotRegionScheduler implements Scheduler {
       return null;
     }
     Safeguard safeguard = Safeguard.of(planning, region);
-    Peer present = region.peerOnStore(leader);
-    if (present != null) {
-      return RegionInfo.isLearner(present) || !safeguard.admitsLeader(leader)
+    Peer targetPeer = region.peerOnStore(leader);
+    if (targetPeer != null) {
+      return RegionInfo.isLearner(targetPeer) || !safeguard.allowsLeader(leader)
           ? null
           : planning
               .plan("grant-hot-leader", OperatorKind.HOT_REGION, region)
               .leader(leader)
               .build();
     }
-    long source = spare(region);
-    boolean possible =
+    long source = replaceableVoterStore(region);
+    boolean allowed =
         source != 0
             && StoreFilters.peerTarget(planning, target) == null
-            && safeguard.admits(source, target);
-    return possible
+            && safeguard.allowsMove(source, target);
+    return allowed
         ? planning
             .plan("grant-hot-leader", OperatorKind.HOT_REGION, region)
             .addVoter(leader)
@@ -145,7 +145,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
    * The store of a voter outside the configured set, preferably not the leader's; 0 if there is
    * none.
    */
-  private long spare(RegionInfo region) {
+  private long replaceableVoterStore(RegionInfo region) {
     long found = 0;
     for (Peer voter : region.voters()) {
       long store = voter.getStoreId();
@@ -168,7 +168,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
     OperatorBuilder builder =
         planning
             .plan("grant-hot-peer", OperatorKind.HOT_REGION, region)
-            .mayLead(Safeguard.of(planning, region)::admitsLeader)
+            .mayLead(Safeguard.of(planning, region)::allowsLeader)
             .remove(source);
     return (RegionInfo.isLearner(peer) ? builder.addLearner(target) : builder.addVoter(target))
         .build();

@@ -17,7 +17,7 @@ import java.util.Map;
 public final class GrantLeaderScheduler extends NamedStoresScheduler {
   static final String NAME = "grant-leader-scheduler";
 
-  private static final int TRIES = 10;
+  private static final int MAX_TRIES = 10;
 
   GrantLeaderScheduler(Map<String, ?> settings) {
     super(NAME, settings);
@@ -38,7 +38,7 @@ public final class GrantLeaderScheduler extends NamedStoresScheduler {
       if (store == null || StoreFilters.leaderTarget(planning, store) != null) {
         continue;
       }
-      for (int i = 0; i < TRIES; i++) {
+      for (int i = 0; i < MAX_TRIES; i++) {
         RegionInfo region =
             RandomRegion.of(
                 planning, stores.of(id), planning.image().regions().onStore(id).followers());
@@ -46,7 +46,7 @@ public final class GrantLeaderScheduler extends NamedStoresScheduler {
             && region.isHealthy()
             && !stores.contains(region.leaderStoreId())
             && planning.operators().operator(region.id()) == null
-            && Safeguard.of(planning, region).admitsLeader(id)) {
+            && Safeguard.of(planning, region).allowsLeader(id)) {
           Operator operator =
               planning.plan("grant-leader", OperatorKind.LEADER, region).leader(id).build();
           if (operator != null) {

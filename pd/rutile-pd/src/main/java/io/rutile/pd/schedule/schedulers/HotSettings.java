@@ -34,7 +34,7 @@ record HotSettings(
     String forbidRwType,
     Load minRates,
     Map<String, Object> ignored) {
-  private static final List<String> FORBIDDEN = List.of("none", "read", "write");
+  private static final List<String> FORBID_RW_TYPES = List.of("none", "read", "write");
   private static final int MAX_PEERS = 10_000;
   private static final String MIN_BYTE_RATE = "min-hot-byte-rate";
   private static final String MIN_KEY_RATE = "min-hot-key-rate";
@@ -64,8 +64,8 @@ record HotSettings(
 
   static HotSettings parse(Map<String, ?> json) {
     String forbidden = json.containsKey("forbid-rw-type") ? text(json, "forbid-rw-type") : "none";
-    if (!FORBIDDEN.contains(forbidden)) {
-      throw new SchedulerException("forbid-rw-type must be one of " + FORBIDDEN);
+    if (!FORBID_RW_TYPES.contains(forbidden)) {
+      throw new SchedulerException("forbid-rw-type must be one of " + FORBID_RW_TYPES);
     }
     return new HotSettings(
         Settings.decimal(json, "src-tolerance-ratio", 1.05, 1, MAX_RATIO),
@@ -83,19 +83,19 @@ record HotSettings(
         ignored(json));
   }
 
-  private static double rate(Map<String, ?> json, String key, double otherwise) {
-    return Settings.decimal(json, key, otherwise, 0, Double.MAX_VALUE);
+  private static double rate(Map<String, ?> json, String key, double defaultValue) {
+    return Settings.decimal(json, key, defaultValue, 0, Double.MAX_VALUE);
   }
 
   private static Map<String, Object> ignored(Map<String, ?> json) {
     Map<String, Object> ignored = new LinkedHashMap<>();
-    IGNORED.forEach((key, otherwise) -> {
-      Object given = json.get(key);
-      boolean number = otherwise instanceof Number;
-      if (given != null && number) {
+    IGNORED.forEach((key, defaultValue) -> {
+      Object value = json.get(key);
+      boolean number = defaultValue instanceof Number;
+      if (value != null && number) {
         ignored.put(key, rate(json, key, 0));
       } else {
-        ignored.put(key, given == null ? otherwise : String.valueOf(given));
+        ignored.put(key, value == null ? defaultValue : String.valueOf(value));
       }
     });
     return ignored;

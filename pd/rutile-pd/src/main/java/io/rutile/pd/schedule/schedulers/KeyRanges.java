@@ -47,11 +47,11 @@ public record KeyRanges(List<KeyRange> ranges) {
       return true;
     }
     for (KeyRange range : ranges) {
-      boolean begins = Bytes.compare(region.startKey(), range.start()) >= 0;
-      boolean ends =
+      boolean startsWithin = Bytes.compare(region.startKey(), range.start()) >= 0;
+      boolean endsWithin =
           range.end().length == 0
               || (region.endKey().length > 0 && Bytes.compare(region.endKey(), range.end()) <= 0);
-      if (begins && ends) {
+      if (startsWithin && endsWithin) {
         return true;
       }
     }
@@ -70,9 +70,9 @@ public record KeyRanges(List<KeyRange> ranges) {
       throw new SchedulerException("ranges is not a list: " + json);
     }
     List<KeyRange> ranges = new ArrayList<>();
-    for (Object one : list) {
-      if (!(one instanceof Map<?, ?> range)) {
-        throw new SchedulerException("not a key range: " + one);
+    for (Object entry : list) {
+      if (!(entry instanceof Map<?, ?> range)) {
+        throw new SchedulerException("not a key range: " + entry);
       }
       byte[] start = key(range.get(START));
       byte[] end = key(range.get(END));
@@ -98,10 +98,10 @@ public record KeyRanges(List<KeyRange> ranges) {
   public List<Map<String, String>> toJson() {
     List<Map<String, String>> json = new ArrayList<>();
     for (KeyRange range : bounds()) {
-      Map<String, String> one = new LinkedHashMap<>();
-      one.put(START, Bytes.hex(range.start()));
-      one.put(END, Bytes.hex(range.end()));
-      json.add(one);
+      Map<String, String> entry = new LinkedHashMap<>();
+      entry.put(START, Bytes.hex(range.start()));
+      entry.put(END, Bytes.hex(range.end()));
+      json.add(entry);
     }
     return json;
   }

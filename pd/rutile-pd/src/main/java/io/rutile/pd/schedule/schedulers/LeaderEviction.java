@@ -29,13 +29,13 @@ final class LeaderEviction {
     return Settings.integer(settings, BATCH, DEFAULT_BATCH, 1, MAX_BATCH);
   }
 
-  static Proposal propose(Planning planning, String description, Predicate<StoreInfo> from) {
-    return propose(planning, description, from, DEFAULT_BATCH);
+  static Proposal propose(Planning planning, String description, Predicate<StoreInfo> isSource) {
+    return propose(planning, description, isSource, DEFAULT_BATCH);
   }
 
   static Proposal propose(
-      Planning planning, String description, Predicate<StoreInfo> from, int batch) {
-    return propose(planning, description, from, store -> KeyRanges.ALL, batch);
+      Planning planning, String description, Predicate<StoreInfo> isSource, int batch) {
+    return propose(planning, description, isSource, store -> KeyRanges.ALL, batch);
   }
 
   /**
@@ -44,18 +44,18 @@ final class LeaderEviction {
   static Proposal propose(
       Planning planning,
       String description,
-      Predicate<StoreInfo> from,
+      Predicate<StoreInfo> isSource,
       Function<StoreInfo, KeyRanges> ranges,
       int batch) {
     List<Operator> operators = new ArrayList<>();
     for (StoreInfo store : planning.image().liveStores()) {
-      if (from.test(store)) {
+      if (isSource.test(store)) {
         evict(planning, description, store, ranges.apply(store), batch, operators);
       }
     }
     return operators.isEmpty()
         ? Proposal.nothing("no leader needs to be, or can be, evicted")
-        : Proposal.each(operators);
+        : Proposal.ofIndependent(operators);
   }
 
   private static void evict(
@@ -64,7 +64,7 @@ final class LeaderEviction {
       StoreInfo store,
       KeyRanges ranges,
       int batch,
-      List<Operator> into) {
+      List<Operator> operators) {
     LongTree<Boolean> leaders = planning.image().regions().onStore(store.id()).leaders();
     for (int i = 0; i < Math.min(batch, leaders.size()); i++) {
       RegionInfo region = RandomRegion.of(planning, ranges, leaders);
@@ -74,11 +74,11 @@ final class LeaderEviction {
       Operator operator =
           planning
               .plan(description, OperatorKind.ADMIN, region)
-              .mayLead(Safeguard.of(planning, region)::admitsLeader)
+              .mayLead(Safeguard.of(planning, region)::allowsLeader)
               .evictLeader()
               .build();
-      if (operator != null && into.stream().noneMatch(other -> other.regionId() == region.id())) {
-        into.add(operator);
+      if (operator != null && operators.stream().noneMatch(other -> other.regionId() == region.id())) {
+        operators.add(operator);
       }
     }
   }

@@ -47,7 +47,7 @@ public final class RandomMergeScheduler implements Scheduler {
         || !RegionMerge.isMergeable(planning, region)
         || !RegionMerge.isMergeable(planning, other)
         || RegionMerge.isBoundaryBetween(planning, region, other)
-        || RegionMerge.burdensLeavingStore(planning, region, other)) {
+        || RegionMerge.addsPeerToOfflineStore(planning, region, other)) {
       return Proposal.nothing("the selected regions cannot be merged");
     }
     return RegionMerge.merge(planning, "random-merge", OperatorKind.MERGE, region, other);

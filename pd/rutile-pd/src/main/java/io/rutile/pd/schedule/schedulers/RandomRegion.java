@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Picks random regions. Stateless. */
 final class RandomRegion {
   /** How many regions to sample from a key range in search of one in a given set. */
-  private static final int DRAWS = 32;
+  private static final int MAX_SAMPLES = 32;
 
   private RandomRegion() {}
 
@@ -36,7 +36,7 @@ final class RandomRegion {
     if (ranges.isAll()) {
       return planning.image().regions().region(set.keyAt(planning.random().nextInt(set.size())));
     }
-    for (int i = 0; i < DRAWS; i++) {
+    for (int i = 0; i < MAX_SAMPLES; i++) {
       RegionInfo region = within(planning, ranges);
       if (region != null && set.get(region.id()) != null) {
         return region;

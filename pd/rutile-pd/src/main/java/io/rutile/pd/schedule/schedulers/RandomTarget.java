@@ -14,13 +14,13 @@ final class RandomTarget {
   private RandomTarget() {}
 
   /** Returns a matching store that may take the region's peer from {@code source}, or 0. */
-  static long of(Planning planning, RegionInfo region, long source, Predicate<StoreInfo> kind) {
+  static long of(Planning planning, RegionInfo region, long source, Predicate<StoreInfo> filter) {
     Safeguard safeguard = Safeguard.of(planning, region);
     List<Long> targets = new ArrayList<>();
     for (StoreInfo store : planning.image().liveStores()) {
-      if (kind.test(store)
+      if (filter.test(store)
           && StoreFilters.peerTarget(planning, store) == null
-          && safeguard.admits(source, store)) {
+          && safeguard.allowsMove(source, store)) {
         targets.add(store.id());
       }
     }

@@ -122,16 +122,16 @@ record RangeJob(
     return json;
   }
 
-  boolean isOver() {
+  boolean hasEnded() {
     return status.equals(FINISHED) || status.equals(CANCELLED);
   }
 
-  RangeJob begun(Instant now) {
+  RangeJob withStarted(Instant now) {
     return new RangeJob(id, rule, engine, timeoutNanos, ranges, alias, RUNNING, created, now, null);
   }
 
-  RangeJob over(String how, Instant now) {
+  RangeJob withEnded(String endStatus, Instant now) {
     Instant start = started == null ? now : started;
-    return new RangeJob(id, rule, engine, timeoutNanos, ranges, alias, how, created, start, now);
+    return new RangeJob(id, rule, engine, timeoutNanos, ranges, alias, endStatus, created, start, now);
   }
 }

@@ -61,7 +61,7 @@ final class RangeSpread {
 
   /** Whether any of the regions has a running operator. */
   boolean isMoving() {
-    return regions.stream().anyMatch(one -> planning.operators().operator(one.id()) != null);
+    return regions.stream().anyMatch(region -> planning.operators().operator(region.id()) != null);
   }
 
   private List<StoreInfo> sorted(Map<Long, Integer> counts) {
@@ -76,16 +76,16 @@ final class RangeSpread {
   }
 
   /** Returns a leader transfer that improves the balance, or null. */
-  @Nullable Operator leaders() {
+  @Nullable Operator balanceLeaders() {
     Map<Long, Integer> leaders = new HashMap<>();
     regions.forEach(region -> leaders.merge(region.leaderStoreId(), 1, Integer::sum));
     return planning.operators().isAllowed(OperatorKind.LEADER, planning.schedule())
-        ? between(leaders, this::moveLeader)
+        ? findMove(leaders, this::moveLeader)
         : null;
   }
 
   /** Returns a move of a matching peer that improves the balance, or null. */
-  @Nullable Operator peers(Predicate<Peer> filter) {
+  @Nullable Operator balancePeers(Predicate<Peer> filter) {
     Map<Long, Integer> peers = new HashMap<>();
     for (RegionInfo region : regions) {
       for (Peer peer : region.peers()) {
@@ -95,11 +95,11 @@ final class RangeSpread {
       }
     }
     return planning.operators().isAllowed(OperatorKind.REGION, planning.schedule())
-        ? between(peers, (source, target) -> movePeer(source, target, filter))
+        ? findMove(peers, (source, target) -> movePeer(source, target, filter))
         : null;
   }
 
-  private @Nullable Operator between(
+  private @Nullable Operator findMove(
       Map<Long, Integer> counts, BiFunction<StoreInfo, StoreInfo, @Nullable Operator> move) {
     List<StoreInfo> fewestFirst = sorted(counts);
     for (StoreInfo source : fewestFirst.reversed()) {
@@ -137,7 +137,7 @@ final class RangeSpread {
     return peer != null
         && !RegionInfo.isLearner(peer)
         && region.isHealthy()
-        && Safeguard.of(planning, region).admitsLeader(store);
+        && Safeguard.of(planning, region).allowsLeader(store);
   }
 
   private @Nullable Operator movePeer(StoreInfo source, StoreInfo target, Predicate<Peer> filter) {
@@ -154,13 +154,13 @@ final class RangeSpread {
           || !region.isHealthy()
           || region.inJointState()
           || !safeguard.isReplicated()
-          || !safeguard.admits(source.id(), target)) {
+          || !safeguard.allowsMove(source.id(), target)) {
         continue;
       }
       OperatorBuilder builder =
           planning
               .plan(description + "-region", OperatorKind.REGION, region)
-              .mayLead(safeguard::admitsLeader)
+              .mayLead(safeguard::allowsLeader)
               .remove(source.id());
       return (RegionInfo.isLearner(peer)
               ? builder.addLearner(target.id())

@@ -58,9 +58,9 @@ public final class ScatterRangeScheduler implements Scheduler {
     if (spread.isMoving()) {
       return Proposal.nothing("a region of the range is being moved");
     }
-    Operator operator = spread.leaders();
+    Operator operator = spread.balanceLeaders();
     if (operator == null) {
-      operator = spread.peers(peer -> true);
+      operator = spread.balancePeers(peer -> true);
     }
     return operator == null ? Proposal.nothing("the range is scattered") : Proposal.of(operator);
   }

@@ -56,7 +56,7 @@ public final class SchedulerFactory {
   }
 
   /** The settings that limit a scheduler to these ranges. */
-  public static Map<String, Object> ranged(KeyRanges ranges) {
+  public static Map<String, Object> settingsForRanges(KeyRanges ranges) {
     return Map.of(RANGES, ranges.toJson());
   }
 

@@ -10,10 +10,10 @@ final class Settings {
   /**
    * @throws SchedulerException unless the value is an integer within the bounds
    */
-  static int integer(Map<String, ?> settings, String key, int otherwise, int min, int max) {
+  static int integer(Map<String, ?> settings, String key, int defaultValue, int min, int max) {
     Object value = settings.get(key);
     if (value == null) {
-      return otherwise;
+      return defaultValue;
     }
     try {
       int number = Integer.parseInt(value.toString());
@@ -31,10 +31,10 @@ final class Settings {
    * @throws SchedulerException unless the value is a number within the bounds
    */
   static double decimal(
-      Map<String, ?> settings, String key, double otherwise, double min, double max) {
+      Map<String, ?> settings, String key, double defaultValue, double min, double max) {
     Object value = settings.get(key);
     if (value == null) {
-      return otherwise;
+      return defaultValue;
     }
     try {
       double number = Double.parseDouble(value.toString());

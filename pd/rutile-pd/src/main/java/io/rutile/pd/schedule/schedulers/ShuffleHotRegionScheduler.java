@@ -54,10 +54,10 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
     if (leaders.isEmpty()) {
       return Proposal.nothing("no region is hot");
     }
-    HotPeer drawn = leaders.get(planning.random().nextInt(leaders.size()));
-    RegionInfo region = planning.image().regions().region(drawn.regionId());
+    HotPeer selected = leaders.get(planning.random().nextInt(leaders.size()));
+    RegionInfo region = planning.image().regions().region(selected.regionId());
     if (region == null
-        || region.leaderStoreId() != drawn.storeId()
+        || region.leaderStoreId() != selected.storeId()
         || !region.isHealthy()
         || region.inJointState()
         || planning.operators().operator(region.id()) != null) {

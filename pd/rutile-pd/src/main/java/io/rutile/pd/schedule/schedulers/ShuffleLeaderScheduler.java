@@ -53,7 +53,7 @@ public final class ShuffleLeaderScheduler implements Scheduler {
       if (store != null
           && store.id() != region.leaderStoreId()
           && StoreFilters.leaderTarget(planning, store) == null
-          && safeguard.admitsLeader(store.id())) {
+          && safeguard.allowsLeader(store.id())) {
         targets.add(store.id());
       }
     }

@@ -51,7 +51,7 @@ public final class ShuffleRegionScheduler implements Scheduler {
     OperatorBuilder builder =
         planning
             .plan("shuffle-region", OperatorKind.REGION, region)
-            .mayLead(Safeguard.of(planning, region)::admitsLeader)
+            .mayLead(Safeguard.of(planning, region)::allowsLeader)
             .remove(peer.getStoreId());
     Operator operator =
         (RegionInfo.isLearner(peer) ? builder.addLearner(target) : builder.addVoter(target))

@@ -26,7 +26,7 @@ class HotBucketsTest {
 
   private String degrees(long region) {
     return buckets
-        .atLeast(Integer.MIN_VALUE, List.of(region))
+        .withMinDegree(Integer.MIN_VALUE, List.of(region))
         .getOrDefault(region, List.of())
         .stream()
         .map(bucket -> text(bucket.startKey()) + text(bucket.endKey()) + bucket.degree())
@@ -44,8 +44,8 @@ class HotBucketsTest {
     assertThat(degrees(1)).isEqualTo("-m2 m--2");
     report(1, "-m-", ".x");
     assertThat(degrees(1)).isEqualTo("-m1 m--1");
-    assertThat(buckets.atLeast(1, List.of())).containsOnlyKeys(1L);
-    assertThat(buckets.atLeast(2, List.of())).isEmpty();
+    assertThat(buckets.withMinDegree(1, List.of())).containsOnlyKeys(1L);
+    assertThat(buckets.withMinDegree(2, List.of())).isEmpty();
   }
 
   @Test

@@ -12,13 +12,13 @@ class HotPeersTest {
 
   @Test
   void cacheStaysBoundedUnderEvenLoadAndStillAdmitsHotSpot() {
-    long regions = HotPeers.REGIONS_MAX + 100;
+    long regions = HotPeers.MAX_REGIONS + 100;
     for (int round = 0; round < 2; round++) {
       for (long id = 1; id <= regions; id++) {
         report(id, 1 << 20);
       }
       assertThat((long) hot.onStore(HotKind.WRITE, 1).size())
-          .isLessThanOrEqualTo(HotPeers.REGIONS_MAX);
+          .isLessThanOrEqualTo(HotPeers.MAX_REGIONS);
       hot.tick(0);
     }
     report(regions, 2 << 20);

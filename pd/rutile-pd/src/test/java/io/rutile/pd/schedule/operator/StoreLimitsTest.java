@@ -30,7 +30,7 @@ class StoreLimitsTest {
     int moves = 0;
     for (long now = 0; now < MINUTE_NANOS; now += TICK_NANOS) {
       if (limits.isAvailable(store, true, at(now))) {
-        limits.take(store, true, sizeMib, at(now));
+        limits.consume(store, true, sizeMib, at(now));
         moves++;
       }
     }
@@ -63,7 +63,7 @@ class StoreLimitsTest {
   void unusedTokensDoNotAccumulate() {
     assertThat(limits.isAvailable(store, true, at(0))).isTrue();
     ClusterImage later = at(10 * MINUTE_NANOS);
-    limits.take(store, true, 96, later);
+    limits.consume(store, true, 96, later);
     assertThat(limits.isAvailable(store, true, later)).isFalse();
     assertThat(limits.isAvailable(store, false, later))
         .as("the remove-peer limit is separate")

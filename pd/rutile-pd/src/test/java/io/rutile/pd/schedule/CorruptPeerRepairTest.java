@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the repair of corrupt peers, with a second fault or a spare store. Stores 1 to 3 hold three
  * regions.
  */
-class DamagedPeersTest {
+class CorruptPeerRepairTest {
   private PdSim sim;
 
   @ParameterizedTest
@@ -452,7 +452,7 @@ class DamagedPeersTest {
 
   private String force(long store) {
     return AdminOperators.start(
-        sim.scheduling, sim.image(), new AdminOperators.RemoveDamagedPeers(store));
+        sim.scheduling, sim.image(), new AdminOperators.RemoveCorruptPeers(store));
   }
 
   private static long voters(Region region) {

@@ -15,7 +15,7 @@ import java.util.Set;
  * Scatters a batch of regions, retrying those that cannot be scattered yet. It blocks, so call it
  * on a virtual thread.
  */
-public final class ScatterRounds {
+public final class BatchScatterer {
   /**
    * The memory for a region's ID and failure reason, which may be held for minutes during retries.
    */
@@ -25,22 +25,22 @@ public final class ScatterRounds {
 
   private final Cluster cluster;
 
-  ScatterRounds(Cluster cluster) {
+  BatchScatterer(Cluster cluster) {
     this.cluster = cluster;
   }
 
   /**
    * The result of a scatter request.
    *
-   * @param wanted the number of regions to scatter
+   * @param regionCount the number of regions to scatter
    * @param failures the reason for each region that failed
    */
-  public record Outcome(int wanted, Map<Long, String> failures) {
+  public record Outcome(int regionCount, Map<Long, String> failures) {
     /**
      * The percentage of regions that are being scattered or need no move; 100 if there are none.
      */
     public int finishedPercentage() {
-      return wanted == 0 ? 100 : (wanted - failures.size()) * 100 / wanted;
+      return regionCount == 0 ? 100 : (regionCount - failures.size()) * 100 / regionCount;
     }
 
     public List<Long> failedIds() {
@@ -70,22 +70,22 @@ public final class ScatterRounds {
 
   private Outcome run(
       Collection<Long> regionIds, String group, long retries, boolean skipStoreLimit) {
-    Set<Long> open = new LinkedHashSet<>(regionIds);
-    int wanted = open.size();
+    Set<Long> pending = new LinkedHashSet<>(regionIds);
+    int regionCount = pending.size();
     Map<Long, String> failures = new LinkedHashMap<>();
-    int attempts = Attempts.of(retries);
-    for (int attempt = 0; attempt < attempts && !open.isEmpty(); attempt++) {
+    int attempts = Attempts.forRetries(retries);
+    for (int attempt = 0; attempt < attempts && !pending.isEmpty(); attempt++) {
       if (attempt > 0) {
         Attempts.pauseAfter(attempt - 1);
       }
       failures.clear();
-      for (long id : open) {
+      for (long id : pending) {
         cluster
             .submit(new AdminOperators.Scatter(id, group, skipStoreLimit))
-            .ifPresent(refusal -> failures.put(id, refusal));
+            .ifPresent(reason -> failures.put(id, reason));
       }
-      open.retainAll(failures.keySet());
+      pending.retainAll(failures.keySet());
     }
-    return new Outcome(wanted, failures);
+    return new Outcome(regionCount, failures);
   }
 }

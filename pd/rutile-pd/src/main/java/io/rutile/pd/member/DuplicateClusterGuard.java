@@ -31,29 +31,29 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-public final class LoneFounder {
-  private static final Logger LOG = LoggerFactory.getLogger(LoneFounder.class);
+public final class DuplicateClusterGuard {
+  private static final Logger LOG = LoggerFactory.getLogger(DuplicateClusterGuard.class);
 
   private final Path directory;
   private final Path marker;
-  private final boolean founded;
+  private final boolean createdCluster;
   private final LogThrottle warnings;
   private volatile boolean stopping;
 
   /**
-   * @param founded whether this process is creating a cluster, without imported data
+   * @param createdCluster whether this process is creating a cluster, without imported data
    */
-  public LoneFounder(Path directory, long memberId, boolean founded, Clock clock) {
+  public DuplicateClusterGuard(Path directory, long memberId, boolean createdCluster, Clock clock) {
     this.directory = directory;
     this.marker = directory.resolve("second-cluster-" + Long.toHexString(memberId));
-    this.founded = founded;
+    this.createdCluster = createdCluster;
     this.warnings = new LogThrottle(clock, Duration.ofMinutes(1));
   }
 
   /**
    * @throws MetaStoreException MEMBER if an earlier run left the marker file
    */
-  public void requireUnmarked() {
+  public void requireNoMarker() {
     if (Directories.mayExist(marker)) {
       throw new MetaStoreException(
           MetaStoreException.Kind.MEMBER,
@@ -64,7 +64,7 @@ public final class LoneFounder {
   }
 
   /** Handles a frame from another cluster that lists this member. Never blocks. */
-  public void onListedElsewhere(RaftMetaStore store, long clusterId, String senderUrl) {
+  public void onListedByOtherCluster(RaftMetaStore store, long clusterId, String senderUrl) {
     if (warnings.record() > 0) {
       LOG.atWarn()
           .addKeyValue("sender", senderUrl)
@@ -73,7 +73,7 @@ public final class LoneFounder {
                   + " belongs to that cluster, stop it and restore its data directory");
     }
     boolean bootstrapped = new MetaKv(store).get(new MetaPaths(clusterId).cluster()) != null;
-    if (founded && !bootstrapped && store.members().size() == 1) {
+    if (createdCluster && !bootstrapped && store.members().size() == 1) {
       stopping = true;
       store.reportDataLost();
     }

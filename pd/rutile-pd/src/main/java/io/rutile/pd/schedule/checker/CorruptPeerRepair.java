@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * so that its own store can take the new one. That requires a majority of the region's voters to be
  * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas in
  * the corrupt file have been removed. So these removals begin only when all of them are possible,
- * and PD {@linkplain #obstacle would add the peers back}. The remaining voters must also have free
+ * and PD {@linkplain #blockReason would add the peers back}. The remaining voters must also have free
  * space, or the leader rejects the change.
  *
  * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center, and is
@@ -39,29 +39,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Used by the cluster loop.
  */
-public final class DamagedPeers {
+public final class CorruptPeerRepair {
   /** The description of an operator that removes a corrupt peer without replacing it. */
   public static final String REMOVAL = "remove-damaged-peer";
 
   private final Planning planning;
   private final ClusterImage image;
 
-  public DamagedPeers(Planning planning) {
+  public CorruptPeerRepair(Planning planning) {
     this.planning = planning;
     this.image = planning.image();
   }
 
   /** A peer that its store has reported as corrupt. */
-  public record Damaged(RegionInfo region, Peer peer) {}
+  public record CorruptPeer(RegionInfo region, Peer peer) {}
 
   /** The reported peers of a store that are still members of their regions. */
-  public List<Damaged> on(StoreInfo store) {
-    List<Damaged> found = new ArrayList<>();
+  public List<CorruptPeer> corruptPeersOn(StoreInfo store) {
+    List<CorruptPeer> found = new ArrayList<>();
     for (long regionId : store.stats().getDamagedRegionsIdList()) {
       RegionInfo region = image.regions().region(regionId);
       Peer peer = region == null ? null : region.peerOnStore(store.id());
       if (region != null && peer != null) {
-        found.add(new Damaged(region, peer));
+        found.add(new CorruptPeer(region, peer));
       }
     }
     return found;
@@ -75,10 +75,10 @@ public final class DamagedPeers {
    */
   public Map<Long, Long> firstReported(StoreInfo store, Map<Long, Long> previous) {
     Map<Long, Long> peers = new HashMap<>();
-    store.damagedRegions().forEach(id -> peers.put(id, previous.getOrDefault(id, 0L)));
-    for (Damaged one : on(store)) {
-      if (!previous.containsKey(one.region().id())) {
-        peers.put(one.region().id(), one.peer().getId());
+    store.corruptRegions().forEach(id -> peers.put(id, previous.getOrDefault(id, 0L)));
+    for (CorruptPeer corruptPeer : corruptPeersOn(store)) {
+      if (!previous.containsKey(corruptPeer.region().id())) {
+        peers.put(corruptPeer.region().id(), corruptPeer.peer().getId());
       }
     }
     return peers;
@@ -87,78 +87,78 @@ public final class DamagedPeers {
   /**
    * The removals to start on a store.
    *
-   * @param obstacle why a removable peer is kept, or null if none is kept
+   * @param blockReason why a removable peer is kept, or null if none is kept
    */
-  public record Removals(List<Operator> operators, @Nullable String obstacle) {}
+  public record Removals(List<Operator> operators, @Nullable String blockReason) {}
 
   /**
    * Returns the removals that may begin on a store that has just sent its heartbeat.
    *
    * @param firstReported the result of {@link #firstReported}
-   * @param makeUpObstacle why adding missing peers is disabled, or null if it is enabled
+   * @param makeUpDisabledReason why adding missing peers is disabled, or null if it is enabled
    */
   public Removals removals(
-      StoreInfo store, Map<Long, Long> firstReported, @Nullable String makeUpObstacle) {
-    List<Damaged> all = on(store);
-    List<Damaged> leaving = new ArrayList<>();
-    String firstObstacle = null;
-    for (Damaged one : all) {
-      if (isRemovable(one)) {
-        String obstacle = obstacle(store, one, makeUpObstacle);
-        if (obstacle == null) {
-          leaving.add(one);
-        } else if (firstObstacle == null) {
-          firstObstacle = obstacle;
+      StoreInfo store, Map<Long, Long> firstReported, @Nullable String makeUpDisabledReason) {
+    List<CorruptPeer> all = corruptPeersOn(store);
+    List<CorruptPeer> removable = new ArrayList<>();
+    String firstBlockReason = null;
+    for (CorruptPeer corruptPeer : all) {
+      if (isRemovable(corruptPeer)) {
+        String blockReason = blockReason(store, corruptPeer, makeUpDisabledReason);
+        if (blockReason == null) {
+          removable.add(corruptPeer);
+        } else if (firstBlockReason == null) {
+          firstBlockReason = blockReason;
         }
       }
     }
-    boolean allCanLeave = leaving.size() == all.size();
+    boolean allRemovable = removable.size() == all.size();
     List<Operator> operators =
-        leaving.stream()
+        removable.stream()
             .filter(
-                one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
-            .filter(one -> !isBeingRemoved(one))
-            .filter(one -> store.isRebuilding() || !isSuccessor(one, firstReported))
-            .map(one -> plan(REMOVAL, one.region()).removeDamaged(store.id()).build())
+                corruptPeer -> RegionInfo.isLearner(corruptPeer.peer()) || (allRemovable && !hasUrgentOperator(corruptPeer.region())))
+            .filter(corruptPeer -> !isBeingRemoved(corruptPeer))
+            .filter(corruptPeer -> store.isRebuilding() || !isNewLearner(corruptPeer, firstReported))
+            .map(corruptPeer -> plan(REMOVAL, corruptPeer.region()).removeCorrupt(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
-    return new Removals(operators, firstObstacle);
+    return new Removals(operators, firstBlockReason);
   }
 
   /** Returns why the removal or the subsequent replacement might fail, or null if neither would. */
-  private @Nullable String obstacle(
-      StoreInfo store, Damaged damaged, @Nullable String makeUpObstacle) {
-    RegionInfo region = damaged.region();
+  private @Nullable String blockReason(
+      StoreInfo store, CorruptPeer corrupt, @Nullable String makeUpDisabledReason) {
+    RegionInfo region = corrupt.region();
     if (store.isRebuilding()) {
       return null;
     }
-    if (soleSite(region, damaged.peer()) != null) {
+    if (siteOfSoleVoter(region, corrupt.peer()) != null) {
       return "dr-auto-sync needs a healthy voter in this data center; add a store there, or run"
           + " `rutile pd-ctl operator add remove-damaged-peers "
           + store.id()
           + "`";
     }
-    boolean orphan = planning.byRules() && planning.fit(region).of(damaged.peer().getId()) == null;
-    if (orphan && RegionInfo.isLearner(damaged.peer())) {
+    boolean orphan = planning.usesPlacementRules() && planning.fit(region).of(corrupt.peer().getId()) == null;
+    if (orphan && RegionInfo.isLearner(corrupt.peer())) {
       return null;
     }
-    Proposal refill = refill(damaged, orphan);
-    if (planning.byRules() && planning.rules().of(region).isEmpty()) {
+    Proposal simulateRefill = simulateRefill(corrupt, orphan);
+    if (planning.usesPlacementRules() && planning.rules().of(region).isEmpty()) {
       return "the region spans a placement rule boundary";
     }
-    if (refill.isEmpty() && !refill.blocked()) {
+    if (simulateRefill.isEmpty() && !simulateRefill.blocked()) {
       return null; // The peer is surplus.
     }
-    if (makeUpObstacle != null) {
-      return makeUpObstacle;
+    if (makeUpDisabledReason != null) {
+      return makeUpDisabledReason;
     }
-    if (refill.blocked()) {
-      return refill.reason();
+    if (simulateRefill.blocked()) {
+      return simulateRefill.reason();
     }
     if (orphan) {
       return "the region's missing peer must be added first";
     }
-    return RegionInfo.isLearner(damaged.peer()) || leavesQuorumWithSpace(damaged)
+    return RegionInfo.isLearner(corrupt.peer()) || leavesQuorumWithSpace(corrupt)
         ? null
         : "too many of the remaining voters are low on space";
   }
@@ -171,21 +171,21 @@ public final class DamagedPeers {
    * not be the rule that this peer satisfies. Orphan peers are left out of the simulation: an
    * orphan that could fill the gap is already treated as a spare.
    */
-  private Proposal refill(Damaged damaged, boolean orphan) {
-    RegionInfo region = damaged.region();
-    Peer peer = damaged.peer();
+  private Proposal simulateRefill(CorruptPeer corrupt, boolean orphan) {
+    RegionInfo region = corrupt.region();
+    Peer peer = corrupt.peer();
     Predicate<StoreInfo> targets =
         store ->
             store.id() == peer.getStoreId()
-                || (store.damagedRegions().isEmpty() && region.peerOnStore(store.id()) == null);
-    if (!planning.byRules() || orphan) {
-      return DryRun.without(planning, region, peer::equals, targets, _ -> true);
+                || (store.corruptRegions().isEmpty() && region.peerOnStore(store.id()) == null);
+    if (!planning.usesPlacementRules() || orphan) {
+      return DryRun.simulateWithout(planning, region, peer::equals, targets, _ -> true);
     }
     RegionFit before = planning.fit(region);
-    return DryRun.without(
+    return DryRun.simulateWithout(
         planning,
         region,
-        one -> one.equals(peer) || before.orphans().contains(one),
+        other -> other.equals(peer) || before.orphans().contains(other),
         targets,
         after ->
             before.ruleFits().stream()
@@ -193,9 +193,9 @@ public final class DamagedPeers {
                     fit.rule() == after.rule() && fit.peers().size() > after.peers().size()));
   }
 
-  private boolean leavesQuorumWithSpace(Damaged damaged) {
-    List<Peer> voters = damaged.region().voters();
-    long withSpace = others(voters, damaged.peer()).stream().filter(this::hasSpace).count();
+  private boolean leavesQuorumWithSpace(CorruptPeer corrupt) {
+    List<Peer> voters = corrupt.region().voters();
+    long withSpace = others(voters, corrupt.peer()).stream().filter(this::hasSpace).count();
     return withSpace > (voters.size() - 1) / 2;
   }
 
@@ -214,7 +214,7 @@ public final class DamagedPeers {
    * In dr-auto-sync, returns the voter's data center if the region has no intact voter there;
    * otherwise null.
    */
-  private @Nullable String soleSite(RegionInfo region, Peer peer) {
+  private @Nullable String siteOfSoleVoter(RegionInfo region, Peer peer) {
     ReplicationModeConfig mode = image.config().replicationMode();
     StoreInfo store = image.store(peer.getStoreId());
     if (!mode.isDrAutoSync() || store == null || RegionInfo.isLearner(peer)) {
@@ -225,21 +225,21 @@ public final class DamagedPeers {
     boolean sole =
         (site.equals(sites.primary()) || site.equals(sites.dr()))
             && image.intactVoters(region, sites.labelKey(), site).stream()
-                .noneMatch(voter -> isSound(region, voter));
+                .noneMatch(voter -> isIntact(region, voter));
     return sole ? site : null;
   }
 
-  private boolean isRemovable(Damaged damaged) {
-    RegionInfo region = damaged.region();
-    long sound = region.voters().stream().filter(peer -> isSound(region, peer)).count();
-    return isSettled(region)
-        && sound > region.voters().size() / 2
-        && (RegionInfo.isLearner(damaged.peer()) || spare(region, damaged.peer()).isNone());
+  private boolean isRemovable(CorruptPeer corrupt) {
+    RegionInfo region = corrupt.region();
+    long healthyVoters = region.voters().stream().filter(peer -> isIntact(region, peer)).count();
+    return isStable(region)
+        && healthyVoters > region.voters().size() / 2
+        && (RegionInfo.isLearner(corrupt.peer()) || findSpareStore(region, corrupt.peer()).isNone());
   }
 
-  private boolean isBeingRemoved(Damaged damaged) {
-    Operator running = planning.operators().operator(damaged.region().id());
-    return running != null && running.currentStep().retiredPeers().contains(damaged.peer().getId());
+  private boolean isBeingRemoved(CorruptPeer corrupt) {
+    Operator running = planning.operators().operator(corrupt.region().id());
+    return running != null && running.currentStep().removedPeers().contains(corrupt.peer().getId());
   }
 
   /**
@@ -248,35 +248,35 @@ public final class DamagedPeers {
    * store's previous peer, which missed its own removal and is destroyed when a message to the
    * learner arrives.
    */
-  private boolean isSuccessor(Damaged damaged, Map<Long, Long> firstReported) {
-    Operator running = planning.operators().operator(damaged.region().id());
+  private boolean isNewLearner(CorruptPeer corrupt, Map<Long, Long> firstReported) {
+    Operator running = planning.operators().operator(corrupt.region().id());
     return running != null
         && running.currentStep() instanceof OperatorStep.AddLearner add
-        && add.peerId() == damaged.peer().getId()
-        && add.peerId() != firstReported.getOrDefault(damaged.region().id(), 0L);
+        && add.peerId() == corrupt.peer().getId()
+        && add.peerId() != firstReported.getOrDefault(corrupt.region().id(), 0L);
   }
 
   /** Whether a quorum and at least one intact replica would remain without the peer. */
-  public boolean mayForceRemoval(Damaged damaged) {
-    RegionInfo region = damaged.region();
+  public boolean mayForceRemoval(CorruptPeer corrupt) {
+    RegionInfo region = corrupt.region();
     List<Peer> others =
         region.voters().stream()
-            .filter(peer -> !peer.equals(damaged.peer()) && staysUp(region, peer))
+            .filter(peer -> !peer.equals(corrupt.peer()) && isAvailable(region, peer))
             .toList();
-    return isSettled(region)
+    return isStable(region)
         && others.size() > region.voters().size() / 2
-        && others.stream().anyMatch(peer -> isSound(region, peer));
+        && others.stream().anyMatch(peer -> isIntact(region, peer));
   }
 
   /** The next operator that moves a corrupt voter to a spare store; null if there is none now. */
   public @Nullable Operator replacement(RegionInfo region) {
     for (Peer peer : region.peers()) {
-      if (!image.isDamaged(region, peer) || RegionInfo.isLearner(peer) || !mayReplace(region)) {
+      if (!image.isCorrupt(region, peer) || RegionInfo.isLearner(peer) || !mayReplace(region)) {
         continue;
       }
-      StoreInfo target = spare(region, peer).store();
+      StoreInfo target = findSpareStore(region, peer).store();
       if (target != null) {
-        return image.isDamaged(region, Objects.requireNonNull(region.leader()))
+        return image.isCorrupt(region, Objects.requireNonNull(region.leader()))
             ? leaderTransfer(region)
             : plan("replace-damaged-peer", region)
                 .addVoter(target.id())
@@ -288,68 +288,68 @@ public final class DamagedPeers {
   }
 
   private boolean mayReplace(RegionInfo region) {
-    return isSettled(region)
-        && !isBusy(region)
+    return isStable(region)
+        && !hasUrgentOperator(region)
         && planning.operators().isAllowed(OperatorKind.REPAIR, planning.schedule());
   }
 
   /** Moves leadership to an intact peer, because the new peer gets its snapshot from the leader. */
   private @Nullable Operator leaderTransfer(RegionInfo region) {
     return plan("transfer-damaged-leader", region)
-        .mayLead(store -> isSound(region, Objects.requireNonNull(region.peerOnStore(store))))
+        .mayLead(store -> isIntact(region, Objects.requireNonNull(region.peerOnStore(store))))
         .evictLeader()
         .build();
   }
 
-  private Choice spare(RegionInfo region, Peer old) {
-    if (!planning.byRules()) {
-      return spare(
-          ReplicaChecker.places(planning, region).intactOnly(),
+  private Choice findSpareStore(RegionInfo region, Peer old) {
+    if (!planning.usesPlacementRules()) {
+      return findSpareStore(
+          ReplicaChecker.storeSelector(planning, region).withoutCorruptStores(),
           old,
           region.voters(),
           region.learners());
     }
     RegionFit fit = planning.fit(region);
-    RuleFit served = fit.of(old.getId());
-    if (served == null) {
+    RuleFit ruleFit = fit.of(old.getId());
+    if (ruleFit == null) {
       return Choice.none("no rule needs the peer");
     }
-    return spare(places(region, served.rule()).intactOnly(), old, served.peers(), fit.orphans());
+    return findSpareStore(selector(region, ruleFit.rule()).withoutCorruptStores(), old, ruleFit.peers(), fit.orphans());
   }
 
   /**
    * Finds a store for the replacement. An existing extra peer, such as one left by an interrupted
    * operator, is preferred to adding a new peer.
    */
-  private Choice spare(StoreSelector anywhere, Peer old, List<Peer> placed, List<Peer> extra) {
-    StoreSelector places = anywhere;
-    String site = soleSite(places.region(), old);
+  private Choice findSpareStore(StoreSelector baseSelector, Peer old, List<Peer> placed, List<Peer> extra) {
+    StoreSelector selector = baseSelector;
+    String site = siteOfSoleVoter(selector.region(), old);
     if (site != null) {
       if (Objects.requireNonNull(image.store(old.getStoreId())).isRebuilding()) {
         // In the async state, no snapshot reaches that data center until this store is gone.
         return Choice.none("the store is rebuilding");
       }
       String labelKey = image.config().replicationMode().drAutoSync().labelKey();
-      places = places.only(store -> store.label(labelKey).equals(site));
+      selector = selector.withFilter(store -> store.label(labelKey).equals(site));
     }
     for (Peer peer : extra) {
       StoreInfo store = image.store(peer.getStoreId());
       if (store != null
           && store.isUp()
           && !store.isTiFlash()
-          && places.admits().test(store)
-          && !image.isLost(places.region(), peer)) {
-        return places.region().isPending(peer.getId())
-            ? Choice.later("the spare peer is catching up")
+          && selector.filter().test(store)
+          && !image.isLost(selector.region(), peer)) {
+        return selector.region().isPending(peer.getId())
+            ? Choice.retryLater("the spare peer is catching up")
             : Choice.of(store);
       }
     }
-    return places.toAdd(others(placed, old));
+    return selector.selectToAdd(others(placed, old));
   }
 
-  private StoreSelector places(RegionInfo region, PlacementRule rule) {
+  private StoreSelector selector(RegionInfo region, PlacementRule rule) {
     return new StoreSelector(
-        planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
+        planning, region, rule.locationLabels(), rule.isolationLevel(), rule::matchesStore);
   }
 
   private List<StoreInfo> others(List<Peer> placed, Peer old) {
@@ -364,7 +364,7 @@ public final class DamagedPeers {
     return planning.plan(description, OperatorKind.REPAIR, region);
   }
 
-  private static boolean isSettled(RegionInfo region) {
+  private static boolean isStable(RegionInfo region) {
     return region.leader() != null && !region.inJointState();
   }
 
@@ -373,23 +373,23 @@ public final class DamagedPeers {
    * preempted, since they may be waiting for the corrupt peer to become leader. A manual merge is
    * also preempted, because it waits for every peer to catch up.
    */
-  private boolean isBusy(RegionInfo region) {
+  private boolean hasUrgentOperator(RegionInfo region) {
     Operator running = planning.operators().operator(region.id());
     return running != null
         && running.kind().isUrgent()
         && !(running.steps().getLast() instanceof OperatorStep.MergeRegion);
   }
 
-  private boolean isSound(RegionInfo region, Peer peer) {
+  private boolean isIntact(RegionInfo region, Peer peer) {
     StoreInfo store = image.store(peer.getStoreId());
     return store != null
         && store.hasReported()
-        && staysUp(region, peer)
-        && !image.isDamaged(region, peer);
+        && isAvailable(region, peer)
+        && !image.isCorrupt(region, peer);
   }
 
-  private boolean staysUp(RegionInfo region, Peer peer) {
+  private boolean isAvailable(RegionInfo region, Peer peer) {
     StoreInfo store = image.store(peer.getStoreId());
-    return store != null && !store.stats().getIsStopping() && image.works(region, peer);
+    return store != null && !store.stats().getIsStopping() && image.isHealthy(region, peer);
   }
 }

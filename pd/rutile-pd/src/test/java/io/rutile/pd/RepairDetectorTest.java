@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RepairCopiesTest {
+class RepairDetectorTest {
   @Test
   void heartbeatResponsesFlagRepairsInProgress(@TempDir Path directory) {
     try (PdHarness pd = new PdHarness(directory)) {

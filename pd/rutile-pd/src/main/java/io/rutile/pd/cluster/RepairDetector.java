@@ -19,28 +19,28 @@ import org.jspecify.annotations.Nullable;
  * <p>Every store heartbeat needs the result, and computing it takes a pass over all stores, so it
  * is cached for longer in a larger cluster. Thread-safe.
  */
-final class RepairCopies {
+final class RepairDetector {
   /** Well above max-pending-peer-count. A store with more is catching up, and gets no new peers. */
   private static final int MAX_PENDING_PER_STORE = 256;
 
   private static final long CACHE_NANOS_PER_STORE = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long MAX_CACHE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private record Answer(boolean inFlight, long expiryNanos) {}
+  private record CachedResult(boolean inFlight, long expiryNanos) {}
 
-  private volatile @Nullable Answer cached;
+  private volatile @Nullable CachedResult cached;
 
-  boolean areInFlight(ClusterImage image, RuleSet placement) {
-    Answer answer = cached;
-    if (answer == null || image.nowNanos() - answer.expiryNanos >= 0) {
+  boolean isRepairInFlight(ClusterImage image, RuleSet placement) {
+    CachedResult result = cached;
+    if (result == null || image.nowNanos() - result.expiryNanos >= 0) {
       long nanos = Math.min(MAX_CACHE_NANOS, CACHE_NANOS_PER_STORE * image.stores().size());
-      answer = new Answer(search(image, placement), image.nowNanos() + nanos);
-      cached = answer;
+      result = new CachedResult(hasPendingRepair(image, placement), image.nowNanos() + nanos);
+      cached = result;
     }
-    return answer.inFlight;
+    return result.inFlight;
   }
 
-  private static boolean search(ClusterImage image, RuleSet placement) {
+  private static boolean hasPendingRepair(ClusterImage image, RuleSet placement) {
     var replication = image.config().replication();
     RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
     return image.liveStores().stream()
@@ -72,7 +72,7 @@ final class RepairCopies {
   private static boolean lacksVoters(RegionInfo region, ClusterImage image, RuleSet rules) {
     long healthy =
         region.voters().stream()
-            .filter(voter -> !image.isLost(region, voter) && !image.isDamaged(region, voter))
+            .filter(voter -> !image.isLost(region, voter) && !image.isCorrupt(region, voter))
             .count();
     return healthy
         < rules.of(region).stream()

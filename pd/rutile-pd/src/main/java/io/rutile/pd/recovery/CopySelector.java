@@ -24,15 +24,15 @@ import java.util.TreeMap;
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
-final class CopyChoice {
+final class CopySelector {
   /**
    * The number of ranges per store that are verified without a sign of corruption. Verifying all of
    * a large store would take hours.
    */
-  private static final int UNSUSPECTED_CHECKS = 32;
+  private static final int MAX_SPOT_CHECKS = 32;
 
   /** What one store has reported during this recovery. */
-  private static final class Health {
+  private static final class StoreHealth {
     final KeyRanges unchecked = new KeyRanges(List.of(KeyRange.ALL));
     final KeyRanges usable = new KeyRanges(List.of(KeyRange.ALL));
     List<KeyRange> quarantined = List.of();
@@ -40,20 +40,20 @@ final class CopyChoice {
     boolean full;
   }
 
-  private final Map<Long, Health> stores = new TreeMap<>();
+  private final Map<Long, StoreHealth> stores = new TreeMap<>();
 
-  void learn(Map<Long, StoreReport> reports, ClusterImage image) {
+  void onReports(Map<Long, StoreReport> reports, ClusterImage image) {
     reports.forEach((store, report) -> {
-      Health health = health(store);
+      StoreHealth health = health(store);
       RangeReport ranges = report.getRanges();
       health.quarantined = ranges.getQuarantinedList().stream().map(KeyRanges::of).toList();
       StoreInfo info = image.store(store);
       health.full = info != null && info.refusesWrites();
       health.checked += ranges.getIntactCount() + ranges.getCorruptCount();
-      ranges.getIntactList().forEach(range -> health.unchecked.take(KeyRanges.of(range)));
+      ranges.getIntactList().forEach(range -> health.unchecked.subtract(KeyRanges.of(range)));
       for (var range : ranges.getCorruptList()) {
-        health.unchecked.take(KeyRanges.of(range));
-        health.usable.take(KeyRanges.of(range));
+        health.unchecked.subtract(KeyRanges.of(range));
+        health.usable.subtract(KeyRanges.of(range));
       }
     });
   }
@@ -63,16 +63,16 @@ final class CopyChoice {
     List<Copy> ranked =
         copies.stream()
             .sorted(
-                Copy.AGE.reversed().thenComparing(copy -> unfitness(copy.storeId(), copy.range())))
+                Copy.OLDEST_FIRST.reversed().thenComparing(copy -> penalty(copy.storeId(), copy.range())))
             .toList();
-    KeyRanges left = new KeyRanges(gaps);
+    KeyRanges remaining = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();
     for (Copy copy : ranked) {
       for (KeyRange usable : health(copy.storeId()).usable.within(copy.range())) {
-        left.take(usable).forEach(range -> sources.add(new RangeSource(range, copy)));
+        remaining.subtract(usable).forEach(range -> sources.add(new RangeSource(range, copy)));
       }
     }
-    sources.addAll(RangeSource.choose(left.all(), ranked));
+    sources.addAll(RangeSource.choose(remaining.all(), ranked));
     sources.sort(Comparator.comparing(source -> source.range().start(), Bytes.ORDER));
     return sources;
   }
@@ -92,23 +92,23 @@ final class CopyChoice {
       }
     }
     checks.values().removeIf(List::isEmpty);
-    checks.replaceAll((store, won) -> worthReading(store, won, copies));
+    checks.replaceAll((store, selected) -> rangesToVerify(store, selected, copies));
     checks.values().removeIf(List::isEmpty);
     return checks;
   }
 
-  private List<KeyRange> worthReading(long store, List<KeyRange> won, List<Copy> copies) {
-    KeyRanges left = new KeyRanges(won);
+  private List<KeyRange> rangesToVerify(long store, List<KeyRange> selected, List<Copy> copies) {
+    KeyRanges remaining = new KeyRanges(selected);
     List<KeyRange> ranges = new ArrayList<>();
-    for (Copy rival : copies) {
-      if (rival.storeId() == store) {
+    for (Copy other : copies) {
+      if (other.storeId() == store) {
         continue;
       }
-      for (KeyRange range : left.within(rival.range())) {
+      for (KeyRange range : remaining.within(other.range())) {
         if (isQuarantined(store, range)
-            || isQuarantined(rival.storeId(), rival.range())
-            || health(store).checked + ranges.size() < UNSUSPECTED_CHECKS) {
-          ranges.addAll(left.take(range));
+            || isQuarantined(other.storeId(), other.range())
+            || health(store).checked + ranges.size() < MAX_SPOT_CHECKS) {
+          ranges.addAll(remaining.subtract(range));
         }
       }
     }
@@ -116,7 +116,7 @@ final class CopyChoice {
   }
 
   /** Describes each corrupt copy that is skipped in favor of an older one. */
-  List<String> sacrifices(List<KeyRange> gaps, List<Copy> copies) {
+  List<String> skippedCorruptCopies(List<KeyRange> gaps, List<Copy> copies) {
     List<Copy> corrupt =
         copies.stream()
             .filter(copy ->
@@ -128,8 +128,8 @@ final class CopyChoice {
       for (Copy copy : corrupt) {
         if (chosen != null
             && copy.range().overlaps(source.range())
-            && Copy.AGE.compare(copy, chosen) > 0) {
-          lines.add("region " + copy.rows().getRegion().getId() + " on store " + copy.storeId());
+            && Copy.OLDEST_FIRST.compare(copy, chosen) > 0) {
+          lines.add("region " + copy.remnant().getRegion().getId() + " on store " + copy.storeId());
         }
       }
     }
@@ -141,7 +141,7 @@ final class CopyChoice {
     StringBuilder line = new StringBuilder(source.describe());
     KeyRange range = source.range();
     Copy copy = source.copy();
-    if (copy != null && !inDoubt(copy.storeId(), range).isEmpty()) {
+    if (copy != null && !unverifiedQuarantined(copy.storeId(), range).isEmpty()) {
       line.append("; this only copy may be corrupt");
     }
     stores.forEach((store, health) -> {
@@ -153,7 +153,7 @@ final class CopyChoice {
   }
 
   /** A penalty that breaks ties between stores; lower is better. */
-  int unfitness(long store, KeyRange range) {
+  int penalty(long store, KeyRange range) {
     return (isQuarantined(store, range) ? 2 : 0) + (health(store).full ? 1 : 0);
   }
 
@@ -161,13 +161,13 @@ final class CopyChoice {
     return health(store).quarantined.stream().anyMatch(range::overlaps);
   }
 
-  private List<KeyRange> inDoubt(long store, KeyRange range) {
+  private List<KeyRange> unverifiedQuarantined(long store, KeyRange range) {
     return health(store).unchecked.within(range).stream()
         .filter(keys -> isQuarantined(store, keys))
         .toList();
   }
 
-  private Health health(long store) {
-    return stores.computeIfAbsent(store, _ -> new Health());
+  private StoreHealth health(long store) {
+    return stores.computeIfAbsent(store, _ -> new StoreHealth());
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Wraps handlers that only the leader can run. A follower forwards the request, and the leader maps
  * PD's errors to HTTP statuses.
  */
-public final class Leading {
+public final class LeaderOnlyHandlers {
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration ELECTION_WAIT = Duration.ofSeconds(3);
   private static final long POLL_NANOS = 20_000_000L;
@@ -37,7 +37,7 @@ public final class Leading {
   private final LeaderRedirect redirect;
   private final Clock clock;
 
-  public Leading(LeaderCycle cycle, LeaderRedirect redirect, Clock clock) {
+  public LeaderOnlyHandlers(LeaderCycle cycle, LeaderRedirect redirect, Clock clock) {
     this.clock = clock;
     this.cycle = cycle;
     this.redirect = redirect;
@@ -45,26 +45,26 @@ public final class Leading {
 
   /** A handler that needs the leader's session. */
   @FunctionalInterface
-  interface Call {
-    HttpResponse answer(LeaderSession session, HttpRequest request);
+  interface SessionHandler {
+    HttpResponse handle(LeaderSession session, HttpRequest request);
   }
 
   /**
    * Wraps a call whose working memory grows with stored data, and runs it under a scan permit. The
    * permit is not held while the body is sent.
    */
-  HttpHandler scan(Call call) {
-    return handler((session, request) -> Scans.call(() -> call.answer(session, request)));
+  HttpHandler scan(SessionHandler call) {
+    return handler((session, request) -> Scans.call(() -> call.handle(session, request)));
   }
 
-  HttpHandler handler(Call call) {
+  HttpHandler handler(SessionHandler call) {
     return handler(call, FORWARD_TIMEOUT);
   }
 
   /**
    * @param timeout how long a follower waits for the leader
    */
-  HttpHandler handler(Call call, Duration timeout) {
+  HttpHandler handler(SessionHandler call, Duration timeout) {
     return request -> {
       redirect.checkReceiver(request);
       LeaderSession session = awaitElection(request);
@@ -72,11 +72,11 @@ public final class Leading {
         return redirect.forward(request, timeout);
       }
       try {
-        return call.answer(session, request);
+        return call.handle(session, request);
       } catch (HttpException e) {
         throw e;
       } catch (RutileException e) {
-        if (e instanceof ClusterException refusal && refusal.type() == ErrorType.NOT_BOOTSTRAPPED) {
+        if (e instanceof ClusterException clusterError && clusterError.type() == ErrorType.NOT_BOOTSTRAPPED) {
           return HttpResponse.bytes(
               500, "application/json; charset=utf-8", NOT_BOOTSTRAPPED.getBytes(UTF_8));
         }
@@ -91,9 +91,9 @@ public final class Leading {
    * leader's view. As in TiKV's PD, a request header asks for this member's own view instead, which
    * needs no leader.
    */
-  HttpHandler unlessFollowerAllowed(Function<HttpRequest, HttpResponse> page) {
-    HttpHandler ofLeader = handler((_, request) -> page.apply(request));
-    return request -> allowsFollower(request) ? page.apply(request) : ofLeader.handle(request);
+  HttpHandler unlessFollowerAllowed(Function<HttpRequest, HttpResponse> responder) {
+    HttpHandler leaderHandler = handler((_, request) -> responder.apply(request));
+    return request -> allowsFollower(request) ? responder.apply(request) : leaderHandler.handle(request);
   }
 
   static boolean allowsFollower(HttpRequest request) {
@@ -120,8 +120,8 @@ public final class Leading {
   }
 
   private static int status(RutileException failure, String message) {
-    boolean setting = failure instanceof ConfigException; // as in PD, an unknown setting is a 400
-    if (!setting && (message.contains("not found") || message.contains("does not exist"))) {
+    boolean isConfigError = failure instanceof ConfigException; // as in PD, an unknown setting is a 400
+    if (!isConfigError && (message.contains("not found") || message.contains("does not exist"))) {
       return 404;
     }
     return failure.category() == ErrorCategory.CALLER ? 400 : 500;

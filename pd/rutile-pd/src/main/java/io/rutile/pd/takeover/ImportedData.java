@@ -18,16 +18,16 @@ import java.util.Map;
  * time that the old PD stops, so that a crash loses nothing. The cluster ID is written to the store
  * last, and marks the import as complete. Owned by: the thread that starts the leader session.
  */
-public final class Inheritance {
-  private static final int KEYS_PER_WRITE = 100;
-  private static final int BYTES_PER_WRITE = 1 << 20;
+public final class ImportedData {
+  private static final int MAX_KEYS_PER_WRITE = 100;
+  private static final int MAX_BYTES_PER_WRITE = 1 << 20;
 
   private final MessageFile<RangeResponse> file;
 
   /**
    * @param directory the member's data directory
    */
-  public Inheritance(Path directory) {
+  public ImportedData(Path directory) {
     this.file =
         new MessageFile<>(
             directory.resolve("inheritance"), MessageFile.INHERITANCE, RangeResponse.parser());
@@ -37,29 +37,29 @@ public final class Inheritance {
     return file.load() != null;
   }
 
-  public void keep(Map<String, byte[]> pairs) {
-    keep(pairs, List.of());
+  public void save(Map<String, byte[]> pairs) {
+    save(pairs, List.of());
   }
 
-  void keep(Map<String, byte[]> pairs, List<KeyValue> binaryPairs) {
-    RangeResponse.Builder kept = RangeResponse.newBuilder().addAllKvs(binaryPairs);
+  void save(Map<String, byte[]> pairs, List<KeyValue> binaryPairs) {
+    RangeResponse.Builder data = RangeResponse.newBuilder().addAllKvs(binaryPairs);
     pairs.forEach((key, value) ->
-        kept.addKvs(
+        data.addKvs(
             KeyValue.newBuilder()
                 .setKey(MetaKv.key(key))
                 .setValue(UnsafeByteOperations.unsafeWrap(value))));
-    file.save(kept.build());
+    file.save(data.build());
   }
 
   /** Imports the data, if the store has no cluster ID yet. */
-  public void fill(MetaKv meta) {
-    RangeResponse kept = meta.get(MetaPaths.CLUSTER_ID) == null ? file.load() : null;
-    if (kept == null) {
+  public void importInto(MetaKv meta) {
+    RangeResponse data = meta.get(MetaPaths.CLUSTER_ID) == null ? file.load() : null;
+    if (data == null) {
       return;
     }
     TxnRequest.Builder write = TxnRequest.newBuilder();
     byte[] clusterId = new byte[0];
-    for (KeyValue pair : kept.getKvsList()) {
+    for (KeyValue pair : data.getKvsList()) {
       String key = pair.getKey().toStringUtf8();
       if (key.equals(MetaPaths.CLUSTER_ID)) {
         clusterId = pair.getValue().toByteArray();
@@ -69,8 +69,8 @@ public final class Inheritance {
           RequestOp.newBuilder()
               .setRequestPut(
                   PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue())));
-      if (write.getSuccessCount() == KEYS_PER_WRITE
-          || write.build().getSerializedSize() >= BYTES_PER_WRITE) {
+      if (write.getSuccessCount() == MAX_KEYS_PER_WRITE
+          || write.build().getSerializedSize() >= MAX_BYTES_PER_WRITE) {
         meta.commit(write.build());
         write.clear();
       }

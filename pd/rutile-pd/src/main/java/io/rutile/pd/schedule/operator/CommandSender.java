@@ -5,6 +5,6 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 
 /** Sends a scheduling command to a region's leader. Delivery is not guaranteed. */
 @FunctionalInterface
-public interface OrderSender {
-  void send(RegionInfo region, RegionHeartbeatResponse.Builder order);
+public interface CommandSender {
+  void send(RegionInfo region, RegionHeartbeatResponse.Builder command);
 }
