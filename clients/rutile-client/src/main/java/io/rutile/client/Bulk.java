@@ -142,13 +142,13 @@ public final class Bulk {
    */
   public long deleteRange(Range range) {
     long deleted = 0;
-    for (Range left = range; ; ) {
+    for (Range remaining = range; ; ) {
       // Each round has its own snapshot, so GC never overtakes it.
       WriteRound round = new WriteRound();
       for (KeyValue entry :
-          (raw ? db.raw() : db.snapshot()).scan(left).keysOnly().limit(WriteRound.ENTRIES_MAX)) {
+          (raw ? db.raw() : db.snapshot()).scan(remaining).keysOnly().limit(WriteRound.MAX_ENTRIES)) {
         round.add(entry);
-        left = left.after(entry.key());
+        remaining = remaining.after(entry.key());
         if (round.isFull()) {
           break;
         }
@@ -167,11 +167,11 @@ public final class Bulk {
    */
   Optional<Checkpoint> checkpoint(String job) {
     Router router = db.router();
-    String keys =
+    String scope =
         (raw ? "raw" : "transactional")
             + " keys of cluster "
             + Long.toUnsignedString(router.cluster().pd().clusterId())
             + router.keyspace().id().map(id -> ", keyspace " + id).orElse("");
-    return Optional.ofNullable(checkpoint).map(file -> new Checkpoint(file, job + ", " + keys));
+    return Optional.ofNullable(checkpoint).map(file -> new Checkpoint(file, job + ", " + scope));
   }
 }

@@ -54,15 +54,15 @@ record Calls(Executor executor) {
   }
 
   /**
-   * Applies {@code then} to the result on the executor, so {@code then} may be application code.
+   * Applies {@code mapper} to the result on the executor, so {@code mapper} may be application code.
    */
-  <T, R> CompletableFuture<R> async(CompletableFuture<T> request, Function<T, R> then) {
+  <T, R> CompletableFuture<R> async(CompletableFuture<T> request, Function<T, R> mapper) {
     return request.handleAsync(
         (value, failure) -> {
           if (failure != null) {
             throw translate(failure);
           }
-          return then.apply(value);
+          return mapper.apply(value);
         },
         this::execute);
   }
@@ -94,11 +94,11 @@ record Calls(Executor executor) {
   static RuntimeException translate(Throwable failure) {
     Throwable unwrapped = Futures.unwrap(failure);
     if (!(unwrapped instanceof RequestException e)) {
-      return unwrapped instanceof RuntimeException other
-          ? other
+      return unwrapped instanceof RuntimeException unchecked
+          ? unchecked
           : new CompletionException(unwrapped);
     }
-    String message = withTuple(String.valueOf(e.getMessage()), e.key());
+    String message = appendTuple(String.valueOf(e.getMessage()), e.key());
     RuntimeException translated =
         switch (e.kind()) {
           case CONFLICT, DEADLOCK -> new ConflictException(message);
@@ -112,8 +112,8 @@ record Calls(Executor executor) {
           case INTERRUPTED -> new RutileClientException(message);
           case CLOSED -> new IllegalStateException(message);
         };
-    if (translated instanceof RutileClientException typed) {
-      typed.setKey(e.key());
+    if (translated instanceof RutileClientException clientException) {
+      clientException.setKey(e.key());
     }
     translated.initCause(e.getCause());
     return translated;
@@ -124,14 +124,14 @@ record Calls(Executor executor) {
    * tuples that start with a string are shown, because many binary keys are valid tuples by
    * accident.
    */
-  private static String withTuple(String message, byte @Nullable [] key) {
+  private static String appendTuple(String message, byte @Nullable [] key) {
     if (key == null) {
       return message;
     }
     Tuple tuple;
     try {
       tuple = TupleCodec.decode(key);
-    } catch (IllegalArgumentException notATuple) {
+    } catch (IllegalArgumentException e) {
       return message;
     }
     String quoted = "\"" + Bytes.wrap(key) + "\"";
@@ -140,15 +140,15 @@ record Calls(Executor executor) {
         : message;
   }
 
-  static List<byte[]> arrays(Collection<Bytes> keys) {
+  static List<byte[]> toArrays(Collection<Bytes> keys) {
     return keys.stream().map(Bytes::array).toList();
   }
 
-  static Optional<Bytes> value(Optional<byte[]> found) {
+  static Optional<Bytes> toValue(Optional<byte[]> found) {
     return found.map(Bytes::wrap);
   }
 
-  static Map<Bytes, Bytes> values(List<Entry> found) {
+  static Map<Bytes, Bytes> toValueMap(List<Entry> found) {
     Map<Bytes, Bytes> values = new TreeMap<>();
     found.forEach(entry -> values.put(Bytes.wrap(entry.key()), Bytes.wrap(entry.value())));
     return Collections.unmodifiableMap(values);
@@ -158,7 +158,7 @@ record Calls(Executor executor) {
    * Validates a duration passed by the application, and caps it so that it fits a long in
    * nanoseconds.
    */
-  static Duration positive(String name, Duration duration) {
+  static Duration requirePositive(String name, Duration duration) {
     if (duration.isNegative() || duration.isZero()) {
       throw new IllegalArgumentException(name + " must be positive: " + duration);
     }

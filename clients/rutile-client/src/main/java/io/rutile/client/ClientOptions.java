@@ -92,7 +92,7 @@ public final class ClientOptions {
     return new ClientOptions(
         keyspace,
         tls,
-        Calls.positive("connect timeout", limit),
+        Calls.requirePositive("connect timeout", limit),
         timeout,
         executor,
         watchMemoryBytes,
@@ -108,7 +108,7 @@ public final class ClientOptions {
         keyspace,
         tls,
         connectTimeout,
-        Calls.positive("timeout", limit),
+        Calls.requirePositive("timeout", limit),
         executor,
         watchMemoryBytes,
         listener);

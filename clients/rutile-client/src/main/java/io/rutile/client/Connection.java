@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /** Owns the threads and sockets of one client. */
 final class Connection implements AutoCloseable {
   private static final int CPUS_PER_IO_THREAD = 4;
-  private static final int IO_THREADS_MAX = 4;
-  private static final int PORT_MAX = 65_535;
+  private static final int MAX_IO_THREADS = 4;
+  private static final int MAX_PORT = 65_535;
 
   /** How long closing waits for locks to be committed or released. */
   private static final Duration CLOSE_GRACE = Duration.ofSeconds(5);
@@ -42,10 +42,10 @@ final class Connection implements AutoCloseable {
    * @throws RequestException if PD cannot be reached
    */
   Connection(String endpoints, ClientOptions options) {
-    List<String> addresses = parse(endpoints, options.tls != null);
-    tls = options.tls == null ? null : load(options.tls);
+    List<String> addresses = parseEndpoints(endpoints, options.tls != null);
+    tls = options.tls == null ? null : loadTls(options.tls);
     int threads = Runtime.getRuntime().availableProcessors() / CPUS_PER_IO_THREAD;
-    loops = EventLoops.create("rutile-client", Math.max(1, Math.min(threads, IO_THREADS_MAX)));
+    loops = EventLoops.create("rutile-client", Math.max(1, Math.min(threads, MAX_IO_THREADS)));
     channels = new ChannelPool(ChannelOptions.of(tls), loops);
     try {
       PdClient pd =
@@ -63,7 +63,7 @@ final class Connection implements AutoCloseable {
     }
   }
 
-  private static TlsIdentity load(TlsFiles files) {
+  private static TlsIdentity loadTls(TlsFiles files) {
     try {
       return TlsIdentity.load(files);
     } catch (TlsException e) {
@@ -71,7 +71,7 @@ final class Connection implements AutoCloseable {
     }
   }
 
-  private static List<String> parse(String endpoints, boolean tls) {
+  private static List<String> parseEndpoints(String endpoints, boolean tls) {
     List<String> addresses = new ArrayList<>();
     for (String item : endpoints.split(",", -1)) {
       String endpoint = item.strip();
@@ -94,7 +94,7 @@ final class Connection implements AutoCloseable {
       return false;
     }
     int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
-    return port > 0 && port <= PORT_MAX;
+    return port > 0 && port <= MAX_PORT;
   }
 
   Cluster cluster() {
@@ -104,7 +104,7 @@ final class Connection implements AutoCloseable {
   /** Looks up the ID of a keyspace. Fails unless the keyspace is enabled. */
   CompletableFuture<Integer> keyspaceId(String name, Duration timeout) {
     return cluster
-        .askPd(pd -> pd.loadKeyspace(name), new Backoff(cluster, timeout))
+        .callPd(pd -> pd.loadKeyspace(name), new Backoff(cluster, timeout))
         .handle((keyspace, failure) -> {
           if (failure != null) {
             Throwable cause = Futures.unwrap(failure);

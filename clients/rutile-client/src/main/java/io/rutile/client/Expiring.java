@@ -37,21 +37,21 @@ import java.util.Optional;
  */
 public final class Expiring {
   private static final String TAG = "expires";
-  private static final int SWEEP_KEYS = 128;
-  private static final int SWEEP_BYTES = 1 << 20;
+  private static final int MAX_SWEEP_KEYS = 128;
+  private static final int MAX_SWEEP_BYTES = 1 << 20;
 
-  private record Stored(long deadlineMillis, Bytes value) {
+  private record ExpiringValue(long deadlineMillis, Bytes value) {
     /** Returns empty for a value that this class did not write. */
-    static Optional<Stored> parse(Bytes stored) {
+    static Optional<ExpiringValue> parse(Bytes stored) {
       try {
         Tuple tuple = Tuple.unpack(stored);
         return tuple.size() == 3
                 && TAG.equals(tuple.get(0))
                 && tuple.get(1) instanceof Long deadline
                 && tuple.get(2) instanceof Bytes value
-            ? Optional.of(new Stored(deadline, value))
+            ? Optional.of(new ExpiringValue(deadline, value))
             : Optional.empty();
-      } catch (IllegalArgumentException notATuple) {
+      } catch (IllegalArgumentException e) {
         return Optional.empty();
       }
     }
@@ -70,8 +70,8 @@ public final class Expiring {
 
   /** Sets the value of a key, to expire {@code ttl} after the transaction's start. */
   public void put(Transaction txn, Bytes key, Bytes value, Duration ttl) {
-    Stored stored = new Stored(deadline(txn, ttl), requireNonNull(value, "value"));
-    unindex(txn, key);
+    ExpiringValue stored = new ExpiringValue(deadline(txn, ttl), requireNonNull(value, "value"));
+    deleteIndexEntry(txn, key);
     write(txn, key, stored);
   }
 
@@ -83,28 +83,28 @@ public final class Expiring {
    */
   public boolean renew(Transaction txn, Bytes key, Duration ttl) {
     long deadline = deadline(txn, ttl);
-    Optional<Stored> live = read(txn, key);
+    Optional<ExpiringValue> live = read(txn, key);
     live.ifPresent(old -> {
       txn.delete(index.key(old.deadlineMillis(), key));
-      write(txn, key, new Stored(Math.max(deadline, old.deadlineMillis()), old.value()));
+      write(txn, key, new ExpiringValue(Math.max(deadline, old.deadlineMillis()), old.value()));
     });
     return live.isPresent();
   }
 
   /** Deletes a key if it exists. */
   public void delete(Transaction txn, Bytes key) {
-    unindex(txn, key);
+    deleteIndexEntry(txn, key);
     txn.delete(key);
   }
 
-  private void unindex(Transaction txn, Bytes key) {
+  private void deleteIndexEntry(Transaction txn, Bytes key) {
     txn.get(key)
-        .flatMap(Stored::parse)
+        .flatMap(ExpiringValue::parse)
         .ifPresent(old -> txn.delete(index.key(old.deadlineMillis(), key)));
   }
 
   /** The index entry stores the value's size, so that a sweep can bound its batches. */
-  private void write(Transaction txn, Bytes key, Stored stored) {
+  private void write(Transaction txn, Bytes key, ExpiringValue stored) {
     Bytes packed = Tuple.of(TAG, stored.deadlineMillis(), stored.value()).pack();
     txn.put(key, packed);
     txn.put(index.key(stored.deadlineMillis(), key), Tuple.of(packed.size()).pack());
@@ -117,7 +117,7 @@ public final class Expiring {
    * @throws IllegalStateException if the key was not written through this class
    */
   public Optional<Bytes> get(KeyReader reader, Bytes key) {
-    return read(reader, key).map(Stored::value);
+    return read(reader, key).map(ExpiringValue::value);
   }
 
   /** Like {@link #get}, but returns when the key expires, by the cluster's clock. */
@@ -131,18 +131,18 @@ public final class Expiring {
     return reader
         .scan(range)
         .mapped(entry ->
-            ifLive(Bytes.wrap(entry.key()), Bytes.wrap(entry.value()), nowMillis)
+            parseIfLive(Bytes.wrap(entry.key()), Bytes.wrap(entry.value()), nowMillis)
                 .map(stored -> new Entry(entry.key(), stored.value().array())));
   }
 
-  private static Optional<Stored> read(KeyReader reader, Bytes key) {
+  private static Optional<ExpiringValue> read(KeyReader reader, Bytes key) {
     long nowMillis = nowMillis(reader);
-    return reader.get(key).flatMap(stored -> ifLive(key, stored, nowMillis));
+    return reader.get(key).flatMap(stored -> parseIfLive(key, stored, nowMillis));
   }
 
-  private static Optional<Stored> ifLive(Bytes key, Bytes value, long nowMillis) {
-    Stored stored =
-        Stored.parse(value)
+  private static Optional<ExpiringValue> parseIfLive(Bytes key, Bytes value, long nowMillis) {
+    ExpiringValue stored =
+        ExpiringValue.parse(value)
             .orElseThrow(() ->
                 new IllegalStateException(
                     "key \"" + key + "\" has no deadline: it was not written by Expiring.put"));
@@ -158,26 +158,26 @@ public final class Expiring {
    */
   public long sweep(Rutile db) {
     long nowMillis = TimeStamp.physicalMillis(db.timestamp());
-    Range due = index.range().before(index.key(nowMillis + 1));
+    Range expired = index.range().before(index.key(nowMillis + 1));
     long deleted = 0;
     while (true) {
       // A new snapshot skips what other sweepers have done meanwhile.
-      List<Bytes> batch = nextBatch(db.snapshot(), due);
+      List<Bytes> batch = nextBatch(db.snapshot(), expired);
       if (batch.isEmpty()) {
         return deleted;
       }
       deleted += db.run(TransactionOptions.PESSIMISTIC, txn -> sweep(txn, batch));
-      due = due.after(batch.get(batch.size() - 1));
+      expired = expired.after(batch.get(batch.size() - 1));
     }
   }
 
-  private static List<Bytes> nextBatch(Snapshot snapshot, Range due) {
+  private static List<Bytes> nextBatch(Snapshot snapshot, Range expired) {
     List<Bytes> batch = new ArrayList<>();
     long bytes = 0;
-    for (KeyValue entry : snapshot.scan(due).limit(SWEEP_KEYS)) {
+    for (KeyValue entry : snapshot.scan(expired).limit(MAX_SWEEP_KEYS)) {
       batch.add(entry.key());
       bytes += Tuple.unpack(entry.value()).getLong(0);
-      if (bytes >= SWEEP_BYTES) {
+      if (bytes >= MAX_SWEEP_BYTES) {
         break;
       }
     }
@@ -196,7 +196,7 @@ public final class Expiring {
     long nowMillis = nowMillis(txn);
     int deleted = 0;
     for (Map.Entry<Bytes, Bytes> entry : latest.entrySet()) {
-      if (Stored.parse(entry.getValue()).filter(s -> s.deadlineMillis() <= nowMillis).isPresent()) {
+      if (ExpiringValue.parse(entry.getValue()).filter(s -> s.deadlineMillis() <= nowMillis).isPresent()) {
         delete(txn, entry.getKey());
         deleted++;
       }
@@ -206,7 +206,7 @@ public final class Expiring {
   }
 
   private static long deadline(Transaction txn, Duration ttl) {
-    Duration roundedUp = Calls.positive("TTL", ttl).plusMillis(1).minusNanos(1);
+    Duration roundedUp = Calls.requirePositive("TTL", ttl).plusMillis(1).minusNanos(1);
     return nowMillis(txn) + roundedUp.toMillis();
   }
 

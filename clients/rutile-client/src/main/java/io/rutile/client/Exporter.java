@@ -68,7 +68,7 @@ final class Exporter {
       return toDevice(file);
     }
     Path target = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath();
-    return checkpoint.isPresent() ? resumably(target, checkpoint.get()) : once(target);
+    return checkpoint.isPresent() ? exportWithCheckpoint(target, checkpoint.get()) : exportWithoutCheckpoint(target);
   }
 
   /** Writes directly to a pipe or device, which must not be replaced by a regular file. */
@@ -82,7 +82,7 @@ final class Exporter {
     }
   }
 
-  private Bulk.Export once(Path target) throws IOException {
+  private Bulk.Export exportWithoutCheckpoint(Path target) throws IOException {
     Path path = target.resolveSibling(target.getFileName() + ".partial");
     try (PartialExport partial = new PartialExport(path)) {
       try {
@@ -98,8 +98,8 @@ final class Exporter {
     }
   }
 
-  private Bulk.Export resumably(Path target, Checkpoint saved) throws IOException {
-    if (saved.file().toAbsolutePath().normalize().equals(target.normalize())) {
+  private Bulk.Export exportWithCheckpoint(Path target, Checkpoint checkpointFile) throws IOException {
+    if (checkpointFile.file().toAbsolutePath().normalize().equals(target.normalize())) {
       throw new IllegalArgumentException("the checkpoint and the export must be different files");
     }
     Path path = target.resolveSibling(target.getFileName() + "." + state.tag() + ".partial");
@@ -107,13 +107,13 @@ final class Exporter {
     boolean resumable = resumed;
     try (PartialExport partial = new PartialExport(path)) {
       partial.inheritPermissions(target);
-      saved.save(state);
+      checkpointFile.save(state);
       resumable = true;
-      PartialExport.Kept kept = partial.recover();
-      Range left = kept.lastKey().map(key -> range.after(Bytes.wrap(key))).orElse(range);
-      Bulk.Export export = write(partial.out(), left, kept.entries());
+      PartialExport.RecoveredPrefix recovered = partial.recover();
+      Range remaining = recovered.lastKey().map(key -> range.after(Bytes.wrap(key))).orElse(range);
+      Bulk.Export export = write(partial.out(), remaining, recovered.entries());
       partial.publish(target);
-      saved.delete();
+      checkpointFile.delete();
       resumable = false;
       return export;
     } finally {
@@ -140,12 +140,12 @@ final class Exporter {
     }
   }
 
-  private Bulk.Export write(OutputStream destination, Range left, long entriesBefore)
+  private Bulk.Export write(OutputStream destination, Range remaining, long entriesBefore)
       throws IOException {
     OutputStream out = new BufferedOutputStream(destination, BUFFER_BYTES);
     long entries = entriesBefore;
     long unreportedBytes = 0;
-    for (KeyValue entry : (snapshot == null ? bulk.db.raw() : snapshot).scan(left)) {
+    for (KeyValue entry : (snapshot == null ? bulk.db.raw() : snapshot).scan(remaining)) {
       byte[] line = JsonLines.format(entry.key().array(), entry.value().array());
       out.write(line);
       entries++;

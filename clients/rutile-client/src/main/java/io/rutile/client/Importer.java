@@ -23,12 +23,12 @@ final class Importer {
   /**
    * A run of consecutive input lines.
    *
-   * @param numbers the line number of each entry
+   * @param lineNumbers the line number of each entry
    * @param end the checkpoint state after these lines are written
    * @param failure why the next line could not be read
    */
-  private record Lines(
-      WriteRound round, List<Long> numbers, Checkpoint.State end, @Nullable Exception failure) {}
+  private record ParsedLines(
+      WriteRound round, List<Long> lineNumbers, Checkpoint.State end, @Nullable Exception failure) {}
 
   private final Bulk bulk;
   private final LineReader input;
@@ -46,18 +46,18 @@ final class Importer {
     if (checkpoint.isPresent()) {
       resume(checkpoint.get());
     }
-    Lines lines = read();
+    ParsedLines lines = read();
     while (true) {
       CompletableFuture<Void> write = lines.round().put(bulk.db, bulk.raw);
-      Lines next = lines.round().isFull() ? read() : null;
-      finish(lines, write);
+      ParsedLines next = lines.round().isFull() ? read() : null;
+      completeRound(lines, write);
       if (next == null) {
         break;
       }
       lines = next;
     }
     if (lines.failure() != null) {
-      throw stopped("line " + (linesWritten + 1) + ": ", lines.failure(), 0);
+      throw importFailure("line " + (linesWritten + 1) + ": ", lines.failure(), 0);
     }
     if (checkpoint.isPresent()) {
       checkpoint.get().delete();
@@ -66,8 +66,8 @@ final class Importer {
   }
 
   /** Skips the lines that were already imported, and verifies that the checkpoint can be saved. */
-  private void resume(Checkpoint saved) throws IOException {
-    Checkpoint.State state = saved.load().orElse(position());
+  private void resume(Checkpoint checkpointFile) throws IOException {
+    Checkpoint.State state = checkpointFile.load().orElse(position());
     String line;
     while (input.lines() < state.position() && (line = input.next()) != null) {
       entriesWritten += line.isBlank() ? 0 : 1;
@@ -77,11 +77,11 @@ final class Importer {
           "the first "
               + state.position()
               + " lines are not those that were imported before; delete "
-              + saved.file()
+              + checkpointFile.file()
               + " to start again");
     }
     linesWritten = state.position();
-    saved.save(state);
+    checkpointFile.save(state);
   }
 
   private Checkpoint.State position() {
@@ -89,9 +89,9 @@ final class Importer {
   }
 
   /** Reads until a round is full, the input ends or a line is bad. */
-  private Lines read() {
+  private ParsedLines read() {
     WriteRound round = new WriteRound();
-    List<Long> numbers = new ArrayList<>();
+    List<Long> lineNumbers = new ArrayList<>();
     Checkpoint.State end = position();
     try {
       String line;
@@ -99,26 +99,26 @@ final class Importer {
         if (!line.isBlank()) {
           Entry entry = JsonLines.parse(line);
           round.add(new KeyValue(Bytes.wrap(entry.key()), Bytes.wrap(entry.value())));
-          numbers.add(input.lines());
+          lineNumbers.add(input.lines());
         }
         end = position();
       }
-      return new Lines(round, numbers, end, null);
+      return new ParsedLines(round, lineNumbers, end, null);
     } catch (IllegalArgumentException | IOException e) {
-      return new Lines(round, numbers, end, e);
+      return new ParsedLines(round, lineNumbers, end, e);
     }
   }
 
-  private void finish(Lines lines, CompletableFuture<Void> write) {
-    await(lines, 0, lines.numbers().size(), write);
+  private void completeRound(ParsedLines lines, CompletableFuture<Void> write) {
+    await(lines, 0, lines.lineNumbers().size(), write);
     linesWritten = lines.end().position();
-    entriesWritten += lines.numbers().size();
+    entriesWritten += lines.lineNumbers().size();
     try {
       if (checkpoint.isPresent()) {
         checkpoint.get().save(lines.end());
       }
     } catch (IOException e) {
-      throw stopped("cannot save the checkpoint: ", e, 0);
+      throw importFailure("cannot save the checkpoint: ", e, 0);
     }
     bulk.progress.accept(entriesWritten);
   }
@@ -127,18 +127,18 @@ final class Importer {
    * Waits for a range of entries to be written. If the write is rejected, bisects the range to find
    * the offending line.
    */
-  private void await(Lines lines, int from, int to, CompletableFuture<Void> write) {
+  private void await(ParsedLines lines, int from, int to, CompletableFuture<Void> write) {
     try {
       Calls.awaitWrite(write);
     } catch (RutileClientException e) {
-      long lastSent = lines.numbers().get(lines.numbers().size() - 1);
-      linesWritten = lines.numbers().get(from) - 1;
-      if (!isRefusal(e)) {
-        throw stopped("", e, lastSent);
+      long lastSent = lines.lineNumbers().get(lines.lineNumbers().size() - 1);
+      linesWritten = lines.lineNumbers().get(from) - 1;
+      if (!isRejection(e)) {
+        throw importFailure("", e, lastSent);
       }
       if (to - from == 1) {
         long line = linesWritten + 1;
-        throw stopped("line " + line + ": ", e, lastSent > line ? lastSent : 0);
+        throw importFailure("line " + line + ": ", e, lastSent > line ? lastSent : 0);
       }
       int middle = (from + to) >>> 1;
       await(lines, from, middle, lines.round().slice(from, middle).put(bulk.db, bulk.raw));
@@ -150,11 +150,11 @@ final class Importer {
    * Returns whether the cluster rejected the write. A raw batch that is rejected after its first
    * region was written fails as undetermined, with the rejection as its cause.
    */
-  private static boolean isRefusal(RutileClientException e) {
+  private static boolean isRejection(RutileClientException e) {
     return e instanceof RejectedException
         || e instanceof PermissionDeniedException
         || (e.getCause() != null
-            && RequestException.is(e.getCause(), Kind.REJECTED, Kind.PERMISSION_DENIED));
+            && RequestException.hasKind(e.getCause(), Kind.REJECTED, Kind.PERMISSION_DENIED));
   }
 
   /**
@@ -162,7 +162,7 @@ final class Importer {
    *
    * @param lastSent the last line that may also have been written, or 0
    */
-  private ImportException stopped(String where, Exception cause, long lastSent) {
+  private ImportException importFailure(String prefix, Exception cause, long lastSent) {
     String written =
         linesWritten == 0
             ? "No line was written"
@@ -174,6 +174,6 @@ final class Importer {
       written = linesWritten == 0 ? "Some" + others + " written" : written + ", and other" + others;
     }
     return new ImportException(
-        where + cause.getMessage() + ". " + written + ".", linesWritten, cause);
+        prefix + cause.getMessage() + ". " + written + ".", linesWritten, cause);
   }
 }

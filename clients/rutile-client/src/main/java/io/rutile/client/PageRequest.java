@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageRequest {
   /** The page starts at the boundary. */
-  private static final byte UP = 1;
+  private static final byte ASCENDING = 1;
 
   /** The page ends just below the boundary. */
-  private static final byte DOWN = 2;
+  private static final byte DESCENDING = 2;
 
   private final ScanSpec scan;
   private final int size;
-  private final boolean down;
+  private final boolean descending;
 
   /** Null on the first page, and never empty. */
   private final byte @Nullable [] boundary;
@@ -42,12 +42,12 @@ final class PageRequest {
     this.scan = scan;
     this.size = size;
     if (token == null || token.isEmpty()) {
-      down = scan.reverse();
+      descending = scan.reverse();
       boundary = null;
       return;
     }
     byte[] bytes = decode(token);
-    down = bytes[0] == DOWN;
+    descending = bytes[0] == DESCENDING;
     boundary = Arrays.copyOfRange(bytes, 1, bytes.length - Integer.BYTES);
     if (Arrays.compareUnsigned(boundary, scan.start()) < 0
         || (scan.end().length > 0 && Arrays.compareUnsigned(boundary, scan.end()) > 0)) {
@@ -60,26 +60,26 @@ final class PageRequest {
    * whether another page follows.
    */
   ScanSpec toScan() {
-    byte[] start = boundary == null || down ? scan.start() : boundary;
-    byte[] end = boundary == null || !down ? scan.end() : boundary;
-    return new ScanSpec(start, end, down, scan.keysOnly(), size + 1L);
+    byte[] start = boundary == null || descending ? scan.start() : boundary;
+    byte[] end = boundary == null || !descending ? scan.end() : boundary;
+    return new ScanSpec(start, end, descending, scan.keysOnly(), size + 1L);
   }
 
-  Page toPage(List<KeyValue> found) {
-    List<KeyValue> entries = new ArrayList<>(found.subList(0, Math.min(size, found.size())));
-    Optional<String> onward = Optional.empty();
-    if (found.size() > size) {
+  Page toPage(List<KeyValue> scanned) {
+    List<KeyValue> entries = new ArrayList<>(scanned.subList(0, Math.min(size, scanned.size())));
+    Optional<String> forwardToken = Optional.empty();
+    if (scanned.size() > size) {
       byte[] last = entries.get(size - 1).key().array();
-      onward =
+      forwardToken =
           Optional.of(
-              down ? encode(DOWN, last) : encode(UP, io.rutile.base.bytes.Bytes.next(last)));
+              descending ? encode(DESCENDING, last) : encode(ASCENDING, io.rutile.base.bytes.Bytes.next(last)));
     }
-    Optional<String> back = Optional.ofNullable(boundary).map(key -> encode(down ? UP : DOWN, key));
-    if (down == scan.reverse()) {
-      return new Page(entries, onward, back);
+    Optional<String> backwardToken = Optional.ofNullable(boundary).map(key -> encode(descending ? ASCENDING : DESCENDING, key));
+    if (descending == scan.reverse()) {
+      return new Page(entries, forwardToken, backwardToken);
     }
     Collections.reverse(entries);
-    return new Page(entries, back, onward);
+    return new Page(entries, backwardToken, forwardToken);
   }
 
   private static String encode(byte direction, byte[] key) {
@@ -96,7 +96,7 @@ final class PageRequest {
       throw new IllegalArgumentException("malformed page token", e);
     }
     if (bytes.length <= 1 + Integer.BYTES
-        || (bytes[0] != UP && bytes[0] != DOWN)
+        || (bytes[0] != ASCENDING && bytes[0] != DESCENDING)
         || ByteBuffer.wrap(bytes).getInt(bytes.length - Integer.BYTES) != checksum(bytes)) {
       throw new IllegalArgumentException("malformed page token");
     }

@@ -46,13 +46,13 @@ public final class RawKv implements KeyReader {
    * whole seconds. The stores need {@code storage.enable-ttl}, or they reject these writes.
    */
   public RawKv withTtl(Duration ttl) {
-    Duration checked = Calls.positive("TTL", ttl);
+    Duration checked = Calls.requirePositive("TTL", ttl);
     return new RawKv(ops, calls, checked.getSeconds() + Integer.signum(checked.getNano()));
   }
 
   /** Returns a view that overrides {@link ClientOptions#withTimeout}. */
   public RawKv withTimeout(Duration limit) {
-    Duration timeout = Calls.positive("timeout", limit);
+    Duration timeout = Calls.requirePositive("timeout", limit);
     return new RawKv(new RawOps(ops.router(), timeout, ops.atomic()), calls, ttlSeconds);
   }
 
@@ -63,22 +63,22 @@ public final class RawKv implements KeyReader {
 
   @Override
   public Optional<Bytes> get(Bytes key) {
-    return Calls.value(Calls.await(ops.get(key.array())));
+    return Calls.toValue(Calls.await(ops.get(key.array())));
   }
 
   @Override
   public CompletableFuture<Optional<Bytes>> getAsync(Bytes key) {
-    return calls.async(ops.get(key.array()), Calls::value);
+    return calls.async(ops.get(key.array()), Calls::toValue);
   }
 
   @Override
   public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
-    return Calls.values(Calls.await(ops.getAll(Calls.arrays(keys))));
+    return Calls.toValueMap(Calls.await(ops.getAll(Calls.toArrays(keys))));
   }
 
   @Override
   public CompletableFuture<Map<Bytes, Bytes>> getAllAsync(Collection<Bytes> keys) {
-    return calls.async(ops.getAll(Calls.arrays(keys)), Calls::values);
+    return calls.async(ops.getAll(Calls.toArrays(keys)), Calls::toValueMap);
   }
 
   @Override
@@ -145,12 +145,12 @@ public final class RawKv implements KeyReader {
 
   /** Deletes many keys, in parallel batches. */
   public void deleteAll(Collection<Bytes> keys) {
-    Calls.awaitWrite(ops.deleteAll(Calls.arrays(keys)));
+    Calls.awaitWrite(ops.deleteAll(Calls.toArrays(keys)));
   }
 
   /** Like {@link #deleteAll}, without blocking. */
   public CompletableFuture<Void> deleteAllAsync(Collection<Bytes> keys) {
-    return calls.async(ops.deleteAll(Calls.arrays(keys)));
+    return calls.async(ops.deleteAll(Calls.toArrays(keys)));
   }
 
   /** Deletes all keys of a range, region by region, without reading them. */
@@ -182,6 +182,6 @@ public final class RawKv implements KeyReader {
 
   private CompletableFuture<SwapResult> swap(Bytes key, Optional<Bytes> expected, Bytes value) {
     return ops.compareAndSwap(key.array(), expected.map(Bytes::array), value.array(), ttlSeconds)
-        .thenApply(swap -> new SwapResult(swap.swapped(), Calls.value(swap.found())));
+        .thenApply(swap -> new SwapResult(swap.swapped(), Calls.toValue(swap.found())));
   }
 }

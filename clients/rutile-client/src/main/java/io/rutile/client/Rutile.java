@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * try (Rutile db = Rutile.connect("127.0.0.1:2379")) {
  *   Bytes key = Bytes.of("visits");
  *   long visits = db.run(txn -> {
- *     long next = txn.get(key).map(Bytes::toLong).orElse(0L) + 1;
+ *     long next = txn.get(key).map(Bytes::toLong).fallBackIfUnimplemented(0L) + 1;
  *     txn.put(key, Bytes.ofLong(next));
  *     return next;
  *   });
@@ -39,13 +39,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Rutile implements AutoCloseable {
   /** Unix times in seconds, milliseconds or microseconds are at least this large. */
-  private static final long CLOCK_TIME_MIN = 1_000_000_000;
+  private static final long MIN_UNIX_TIME = 1_000_000_000;
 
   /**
    * A Unix time is also smaller than the current timestamp by at least this factor, which no real
    * timestamp is.
    */
-  private static final long CLOCK_TIME_FACTOR = 64;
+  private static final long UNIX_TIME_FACTOR = 64;
 
   private final Connection connection;
   private final Duration timeout;
@@ -180,15 +180,15 @@ public final class Rutile implements AutoCloseable {
    * @throws IllegalArgumentException if the token is corrupt, or from another cluster or keyspace
    */
   public OptionalLong outcome(String token) {
-    return committedAt(Calls.await(txns.outcome(token, timeout)));
+    return toOptionalCommitTs(Calls.await(txns.outcome(token, timeout)));
   }
 
   /** Like {@link #outcome}, without blocking. */
   public CompletableFuture<OptionalLong> outcomeAsync(String token) {
-    return calls.async(txns.outcome(token, timeout), Rutile::committedAt);
+    return calls.async(txns.outcome(token, timeout), Rutile::toOptionalCommitTs);
   }
 
-  private static OptionalLong committedAt(long commitTs) {
+  private static OptionalLong toOptionalCommitTs(long commitTs) {
     return commitTs == 0 ? OptionalLong.empty() : OptionalLong.of(commitTs);
   }
 
@@ -267,7 +267,7 @@ public final class Rutile implements AutoCloseable {
       throw new IllegalArgumentException(
           "timestamp " + timestamp + " is not between 0 and the cluster's current one, " + now);
     }
-    if (timestamp >= CLOCK_TIME_MIN && timestamp < now / CLOCK_TIME_FACTOR) {
+    if (timestamp >= MIN_UNIX_TIME && timestamp < now / UNIX_TIME_FACTOR) {
       throw new IllegalArgumentException(
           "timestamp "
               + timestamp
@@ -281,7 +281,7 @@ public final class Rutile implements AutoCloseable {
    * choose an age above the stores' {@code resolved-ts.advance-ts-interval}.
    */
   public Snapshot staleSnapshot(Duration age) {
-    long ageMillis = Calls.positive("age", age).toMillis();
+    long ageMillis = Calls.requirePositive("age", age).toMillis();
     long timestamp =
         TimeStamp.compose(Math.max(0, TimeStamp.physicalMillis(timestamp()) - ageMillis), 0);
     return new Snapshot(txns.snapshot(timestamp, timeout).readingFrom(Replica.STALE), calls);

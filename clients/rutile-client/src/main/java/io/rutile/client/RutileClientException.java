@@ -26,7 +26,7 @@ public class RutileClientException extends RuntimeException {
     return Optional.ofNullable(key).map(Bytes::wrap);
   }
 
-  final void setKey(byte @Nullable [] cause) {
-    key = cause;
+  final void setKey(byte @Nullable [] failedKey) {
+    key = failedKey;
   }
 }

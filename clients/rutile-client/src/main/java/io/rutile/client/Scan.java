@@ -73,8 +73,8 @@ public final class Scan implements Iterable<KeyValue> {
     return with(spec.withLimit(entries));
   }
 
-  private Scan with(ScanSpec changed) {
-    return new Scan(calls, source, changed);
+  private Scan with(ScanSpec newSpec) {
+    return new Scan(calls, source, newSpec);
   }
 
   /**

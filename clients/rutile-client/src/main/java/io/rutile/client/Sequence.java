@@ -79,8 +79,8 @@ public final class Sequence {
         .get()
         .exceptionallyCompose(failure ->
             failedFuture(
-                Futures.unwrap(failure) instanceof UndeterminedException doubt
-                    ? new UnavailableException("cannot reserve IDs: " + doubt.getMessage())
+                Futures.unwrap(failure) instanceof UndeterminedException undetermined
+                    ? new UnavailableException("cannot reserve IDs: " + undetermined.getMessage())
                     : failure));
   }
 }

@@ -41,7 +41,7 @@ public final class Snapshot implements KeyReader {
 
   /** Returns a copy of this snapshot that overrides {@link ClientOptions#withTimeout}. */
   public Snapshot withTimeout(Duration limit) {
-    return new Snapshot(reader.withTimeout(Calls.positive("timeout", limit)), calls);
+    return new Snapshot(reader.withTimeout(Calls.requirePositive("timeout", limit)), calls);
   }
 
   GcHold holdGc(String serviceId, Duration ttl) {
@@ -50,22 +50,22 @@ public final class Snapshot implements KeyReader {
 
   @Override
   public Optional<Bytes> get(Bytes key) {
-    return Calls.value(Calls.await(reader.get(key.array())));
+    return Calls.toValue(Calls.await(reader.get(key.array())));
   }
 
   @Override
   public CompletableFuture<Optional<Bytes>> getAsync(Bytes key) {
-    return calls.async(reader.get(key.array()), Calls::value);
+    return calls.async(reader.get(key.array()), Calls::toValue);
   }
 
   @Override
   public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
-    return Calls.values(Calls.await(reader.getAll(Calls.arrays(keys))));
+    return Calls.toValueMap(Calls.await(reader.getAll(Calls.toArrays(keys))));
   }
 
   @Override
   public CompletableFuture<Map<Bytes, Bytes>> getAllAsync(Collection<Bytes> keys) {
-    return calls.async(reader.getAll(Calls.arrays(keys)), Calls::values);
+    return calls.async(reader.getAll(Calls.toArrays(keys)), Calls::toValueMap);
   }
 
   @Override

@@ -50,12 +50,12 @@ public final class Transaction implements KeyReader, AutoCloseable {
    */
   @Override
   public Optional<Bytes> get(Bytes key) {
-    return Calls.value(Calls.await(txn.get(key.array())));
+    return Calls.toValue(Calls.await(txn.get(key.array())));
   }
 
   @Override
   public CompletableFuture<Optional<Bytes>> getAsync(Bytes key) {
-    return calls.async(txn.get(key.array()), Calls::value);
+    return calls.async(txn.get(key.array()), Calls::toValue);
   }
 
   /**
@@ -64,12 +64,12 @@ public final class Transaction implements KeyReader, AutoCloseable {
    */
   @Override
   public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
-    return Calls.values(Calls.await(txn.getAll(Calls.arrays(keys))));
+    return Calls.toValueMap(Calls.await(txn.getAll(Calls.toArrays(keys))));
   }
 
   @Override
   public CompletableFuture<Map<Bytes, Bytes>> getAllAsync(Collection<Bytes> keys) {
-    return calls.async(txn.getAll(Calls.arrays(keys)), Calls::values);
+    return calls.async(txn.getAll(Calls.toArrays(keys)), Calls::toValueMap);
   }
 
   /**
@@ -95,12 +95,12 @@ public final class Transaction implements KeyReader, AutoCloseable {
    * @throws UnavailableException if the key stays locked until the timeout
    */
   public Optional<Bytes> getForUpdate(Bytes key) {
-    return Calls.value(Calls.await(txn.getForUpdate(key.array())));
+    return Calls.toValue(Calls.await(txn.getForUpdate(key.array())));
   }
 
   /** Like {@link #getForUpdate}, without blocking. */
   public CompletableFuture<Optional<Bytes>> getForUpdateAsync(Bytes key) {
-    return calls.async(txn.getForUpdate(key.array()), Calls::value);
+    return calls.async(txn.getForUpdate(key.array()), Calls::toValue);
   }
 
   /** Sets the value of a key. The write is buffered, so this does not block. */
@@ -202,7 +202,7 @@ public final class Transaction implements KeyReader, AutoCloseable {
   }
 
   /** Returns whether the commit was undetermined, and is now known not to have happened. */
-  boolean wasLost() {
-    return txn.wasLost();
+  boolean isResolvedAsAborted() {
+    return txn.isResolvedAsAborted();
   }
 }

@@ -98,14 +98,14 @@ public final class TransactionOptions {
    * 10 minutes.
    */
   public TransactionOptions withLockTtl(Duration ttl) {
-    Duration checked = Calls.positive("lock TTL", ttl);
+    Duration checked = Calls.requirePositive("lock TTL", ttl);
     return new TransactionOptions(
         pessimistic, asyncCommit, onePhaseCommit, checked, timeouts, isolation);
   }
 
   /** Overrides {@link ClientOptions#withTimeout} for this transaction's requests and lock waits. */
   public TransactionOptions withTimeout(Duration limit) {
-    Duration checked = Calls.positive("timeout", limit);
+    Duration checked = Calls.requirePositive("timeout", limit);
     return with(new Timeouts(checked, timeouts.retry(), timeouts.settle()));
   }
 
@@ -114,7 +114,7 @@ public final class TransactionOptions {
    * minute by default.
    */
   public TransactionOptions withRetryTimeout(Duration limit) {
-    Duration checked = Calls.positive("retry timeout", limit);
+    Duration checked = Calls.requirePositive("retry timeout", limit);
     return with(new Timeouts(timeouts.request(), checked, timeouts.settle()));
   }
 
@@ -124,7 +124,7 @@ public final class TransactionOptions {
    * #withTimeout request timeout}.
    */
   public TransactionOptions withSettleTimeout(Duration limit) {
-    Duration checked = Calls.positive("settle timeout", limit);
+    Duration checked = Calls.requirePositive("settle timeout", limit);
     return with(new Timeouts(timeouts.request(), timeouts.retry(), checked));
   }
 

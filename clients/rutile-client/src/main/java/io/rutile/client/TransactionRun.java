@@ -69,7 +69,7 @@ final class TransactionRun {
         if (!(Futures.unwrap(e) instanceof RutileClientException failure && isRetryable(failure))) {
           throw e;
         }
-        Calls.await(pauseAfter(failure));
+        Calls.await(backOffAfter(failure));
       }
     }
   }
@@ -88,7 +88,7 @@ final class TransactionRun {
         .thenCompose(Function.identity())
         .exceptionallyCompose(failure ->
             Futures.unwrap(failure) instanceof RutileClientException e && isRetryable(e)
-                ? calls.async(pauseAfter(e)).thenCompose(due -> retryAsync(body))
+                ? calls.async(backOffAfter(e)).thenCompose(unused -> retryAsync(body))
                 : failedFuture(failure));
   }
 
@@ -114,14 +114,14 @@ final class TransactionRun {
       return false; // The body committed this transaction, so the failure comes from another one.
     }
     return failure instanceof ConflictException
-        || (failure instanceof UnavailableException && current != null && current.wasLost());
+        || (failure instanceof UnavailableException && current != null && current.isResolvedAsAborted());
   }
 
   /**
    * Completes when the next attempt is due. After the retry timeout, fails with the exception for
    * the caller.
    */
-  private CompletableFuture<Void> pauseAfter(RutileClientException failure) {
+  private CompletableFuture<Void> backOffAfter(RutileClientException failure) {
     return backoff
         .pause("retry")
         .exceptionally(timeout -> {

@@ -38,10 +38,10 @@ final class TupleCodec {
   private static final int UUID_CODE = 0x30;
   private static final int ESCAPE = 0xff;
 
-  private static final int INTEGER_BYTES_MAX = 0xff;
+  private static final int MAX_INTEGER_BYTES = 0xff;
 
   /** Limits nesting, so that decoding arbitrary bytes cannot overflow the stack. */
-  private static final int DEPTH_MAX = 100;
+  private static final int MAX_DEPTH = 100;
 
   private TupleCodec() {}
 
@@ -93,8 +93,8 @@ final class TupleCodec {
   }
 
   private static void checkDepth(int depth) {
-    if (depth == DEPTH_MAX) {
-      throw new IllegalArgumentException("tuples are nested more than " + DEPTH_MAX + " deep");
+    if (depth == MAX_DEPTH) {
+      throw new IllegalArgumentException("tuples are nested more than " + MAX_DEPTH + " deep");
     }
   }
 
@@ -119,7 +119,7 @@ final class TupleCodec {
     BigInteger magnitude = number.abs();
     int length = (magnitude.bitLength() + Byte.SIZE - 1) / Byte.SIZE;
     int mask = number.signum() < 0 ? 0xff : 0;
-    if (length > INTEGER_BYTES_MAX) {
+    if (length > MAX_INTEGER_BYTES) {
       throw new IllegalArgumentException("an integer in a tuple has at most 255 bytes");
     } else if (length > Long.BYTES) {
       out.write(number.signum() < 0 ? NEGATIVE_BIG : POSITIVE_BIG);
@@ -182,7 +182,7 @@ final class TupleCodec {
   }
 
   /** Consumes the next byte if it is a zero that is not escaped. */
-  private static boolean skipEnd(ByteBuffer in) {
+  private static boolean consumeTerminator(ByteBuffer in) {
     if (in.get() == NULL && (!in.hasRemaining() || in.get(in.position()) != (byte) ESCAPE)) {
       return true;
     }
@@ -193,7 +193,7 @@ final class TupleCodec {
   private static byte[] readEscaped(ByteBuffer in) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     int from = in.position();
-    while (!skipEnd(in)) {
+    while (!consumeTerminator(in)) {
       if (in.get() == NULL) {
         out.write(in.array(), from, in.position() - from);
         in.get(); // Skip the escape byte.
@@ -215,7 +215,7 @@ final class TupleCodec {
   private static Tuple readNested(ByteBuffer in, int depth) {
     checkDepth(depth);
     List<@Nullable Object> elements = new ArrayList<>();
-    while (!skipEnd(in)) {
+    while (!consumeTerminator(in)) {
       elements.add(read(in, depth + 1));
     }
     return new Tuple(elements);

@@ -67,7 +67,7 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
    * @throws InterruptedException if the thread is interrupted; no change is lost
    */
   public Change take() throws InterruptedException {
-    return next(buffer::poll, Long.MAX_VALUE).orElseThrow(Watch::closed);
+    return next(buffer::poll, Long.MAX_VALUE).orElseThrow(Watch::closedException);
   }
 
   /**
@@ -81,12 +81,12 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
     Optional<Change> change =
         next(buffer::poll, Math.max(0, TimeUnit.NANOSECONDS.convert(timeout)));
     if (change.isEmpty() && buffer.isClosed()) {
-      throw closed();
+      throw closedException();
     }
     return change;
   }
 
-  private static IllegalStateException closed() {
+  private static IllegalStateException closedException() {
     return new IllegalStateException("the watch is closed");
   }
 
@@ -95,16 +95,16 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
       throws InterruptedException {
     long startNanos = clock.monotonicNanos();
     while (true) {
-      Optional<Change> change = ready(source);
-      long leftNanos = timeoutNanos - (clock.monotonicNanos() - startNanos);
-      if (change.isPresent() || leftNanos <= 0 || buffer.isClosed()) {
+      Optional<Change> change = tryNext(source);
+      long remainingNanos = timeoutNanos - (clock.monotonicNanos() - startNanos);
+      if (change.isPresent() || remainingNanos <= 0 || buffer.isClosed()) {
         return change;
       }
-      buffer.await(leftNanos);
+      buffer.await(remainingNanos);
     }
   }
 
-  private Optional<Change> ready(Supplier<ChangeBuffer.@Nullable Delivery> source) {
+  private Optional<Change> tryNext(Supplier<ChangeBuffer.@Nullable Delivery> source) {
     try {
       return Optional.ofNullable(source.get()).map(this::toChange);
     } catch (RequestException e) {
@@ -129,12 +129,12 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
   @Override
   public Iterator<Change> iterator() {
     return new Iterator<>() {
-      private Optional<Change> ahead = Optional.empty();
+      private Optional<Change> peeked = Optional.empty();
 
       @Override
       public boolean hasNext() {
-        ahead = ahead.or(Watch.this::borrowUntilClosed);
-        return ahead.isPresent();
+        peeked = peeked.or(Watch.this::awaitUnacknowledged);
+        return peeked.isPresent();
       }
 
       @Override
@@ -142,17 +142,17 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
         if (!hasNext()) {
           throw new NoSuchElementException("the watch is closed");
         }
-        Change change = ahead.orElseThrow();
-        ahead = Optional.empty();
+        Change change = peeked.orElseThrow();
+        peeked = Optional.empty();
         buffer.acknowledge(change.commitTimestamp());
         return change;
       }
     };
   }
 
-  private Optional<Change> borrowUntilClosed() {
+  private Optional<Change> awaitUnacknowledged() {
     try {
-      return next(buffer::borrow, Long.MAX_VALUE);
+      return next(buffer::pollUnacknowledged, Long.MAX_VALUE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new RutileClientException("interrupted while waiting for a change");
@@ -174,30 +174,30 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
     if (listening.getAndSet(true)) {
       throw new IllegalStateException("the watch already has a listener");
     }
-    CompletableFuture<Void> ended = new CompletableFuture<>();
-    Async.whenComplete(ended, (done, failure) -> close());
-    awaitChanges(executor, listener, ended);
-    return ended;
+    CompletableFuture<Void> completion = new CompletableFuture<>();
+    Async.whenComplete(completion, (done, failure) -> close());
+    awaitChanges(executor, listener, completion);
+    return completion;
   }
 
   private void awaitChanges(
-      Executor executor, Consumer<Change> listener, CompletableFuture<Void> ended) {
+      Executor executor, Consumer<Change> listener, CompletableFuture<Void> completion) {
     watches.whenReady(
         buffer,
         () -> {
           try {
-            executor.execute(() -> deliver(executor, listener, ended));
-          } catch (RuntimeException rejected) {
-            ended.completeExceptionally(rejected);
+            executor.execute(() -> deliver(executor, listener, completion));
+          } catch (RuntimeException e) {
+            completion.completeExceptionally(e);
           }
         });
   }
 
   private void deliver(
-      Executor executor, Consumer<Change> listener, CompletableFuture<Void> ended) {
+      Executor executor, Consumer<Change> listener, CompletableFuture<Void> completion) {
     try {
       for (int i = 0; i < CHANGES_PER_TASK; i++) {
-        Optional<Change> change = ready(buffer::borrow);
+        Optional<Change> change = tryNext(buffer::pollUnacknowledged);
         if (change.isEmpty()) {
           break;
         }
@@ -205,12 +205,12 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
         buffer.acknowledge(change.get().commitTimestamp());
       }
     } catch (RuntimeException | Error e) {
-      ended.completeExceptionally(e);
+      completion.completeExceptionally(e);
     }
     if (buffer.isClosed()) {
-      ended.complete(null);
+      completion.complete(null);
     } else {
-      awaitChanges(executor, listener, ended);
+      awaitChanges(executor, listener, completion);
     }
   }
 

@@ -20,8 +20,8 @@ final class WriteRound {
   private static final int TRANSACTION_ENTRIES = 1024;
   private static final int TRANSACTION_BYTES = 448 << 10;
   private static final int PARALLEL_TRANSACTIONS = 8;
-  private static final int BYTES_MAX = PARALLEL_TRANSACTIONS * TRANSACTION_BYTES;
-  static final int ENTRIES_MAX = PARALLEL_TRANSACTIONS * TRANSACTION_ENTRIES;
+  private static final int MAX_BYTES = PARALLEL_TRANSACTIONS * TRANSACTION_BYTES;
+  static final int MAX_ENTRIES = PARALLEL_TRANSACTIONS * TRANSACTION_ENTRIES;
 
   private final List<KeyValue> entries = new ArrayList<>();
   private long bytes;
@@ -32,7 +32,7 @@ final class WriteRound {
   }
 
   boolean isFull() {
-    return entries.size() >= ENTRIES_MAX || bytes >= BYTES_MAX;
+    return entries.size() >= MAX_ENTRIES || bytes >= MAX_BYTES;
   }
 
   /** Returns the entries in insertion order. */

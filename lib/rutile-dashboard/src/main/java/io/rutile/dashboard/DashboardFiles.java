@@ -23,7 +23,7 @@ public final class DashboardFiles {
   public static final String ROOT = "/dashboard";
 
   /** The content security policy. */
-  private static final String POLICY =
+  private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
           + "connect-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'; "
           + "frame-ancestors 'none'";
@@ -37,7 +37,7 @@ public final class DashboardFiles {
           "uplot.css", UPLOT + "dist/uPlot.min.css",
           "uplot-licence.txt", UPLOT + "LICENSE");
 
-  private static final Map<String, String> TYPES =
+  private static final Map<String, String> CONTENT_TYPES =
       Map.of(
           "html", "text/html; charset=utf-8",
           "js", "text/javascript; charset=utf-8",
@@ -56,16 +56,16 @@ public final class DashboardFiles {
     router
         .get("/", request -> withSecurityHeaders(home(links)))
         .get(ROOT, request -> withSecurityHeaders(file("index.html")))
-        .get(ROOT + "/{file}", DashboardFiles::named);
+        .get(ROOT + "/{file}", DashboardFiles::serveFile);
   }
 
-  private static HttpResponse named(HttpRequest request) {
+  private static HttpResponse serveFile(HttpRequest request) {
     return withSecurityHeaders(file(request.pathParameter("file")));
   }
 
   private static HttpResponse withSecurityHeaders(HttpResponse response) {
     return response
-        .withHeader("content-security-policy", POLICY)
+        .withHeader("content-security-policy", CONTENT_SECURITY_POLICY)
         .withHeader("x-content-type-options", "nosniff")
         .withHeader("referrer-policy", "no-referrer")
         .withHeader("cache-control", "no-cache");
@@ -73,14 +73,14 @@ public final class DashboardFiles {
 
   private static HttpResponse home(Map<String, String> links) {
     StringBuilder items = new StringBuilder();
-    links.forEach((path, what) ->
-        items.append("<li><a href=\"").append(path).append("\">").append(what).append("</a></li>"));
+    links.forEach((path, title) ->
+        items.append("<li><a href=\"").append(path).append("\">").append(title).append("</a></li>"));
     String page = new String(read("home.html"), StandardCharsets.UTF_8);
     return HttpResponse.html(200, page.replace("<!-- links -->", items));
   }
 
   private static HttpResponse file(String name) {
-    String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+    String type = CONTENT_TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (type == null || name.contains("/")) {
       throw notFound();
     }

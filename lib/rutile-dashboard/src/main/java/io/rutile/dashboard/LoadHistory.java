@@ -34,10 +34,10 @@ public final class LoadHistory {
   private long lastMillis;
 
   /**
-   * @param earlier previously recorded per-minute points, oldest first
+   * @param initialPoints previously recorded per-minute points, oldest first
    */
-  public LoadHistory(List<LoadPoint> earlier) {
-    earlier.forEach(point -> append(minutes, point, MINUTES_KEPT));
+  public LoadHistory(List<LoadPoint> initialPoints) {
+    initialPoints.forEach(point -> append(minutes, point, MINUTES_KEPT));
   }
 
   /**
@@ -82,24 +82,24 @@ public final class LoadHistory {
   }
 
   /**
-   * Returns the points of the last {@code span} minutes, oldest first, ending with the newest
+   * Returns the points of the last {@code spanMinutes} minutes, oldest first, ending with the newest
    * sample.
    */
-  public synchronized List<LoadPoint> last(long span, long nowMillis) {
-    long fineFrom =
+  public synchronized List<LoadPoint> lastMinutes(long spanMinutes, long nowMillis) {
+    long recentFromMillis =
         recent.isEmpty()
             ? Long.MAX_VALUE
-            : (span <= RECENT_MINUTES ? recent.getFirst() : recent.getLast()).millis();
+            : (spanMinutes <= RECENT_MINUTES ? recent.getFirst() : recent.getLast()).millis();
     return Stream.concat(
-            minutes.stream().filter(point -> point.millis() < fineFrom),
-            recent.stream().filter(point -> point.millis() >= fineFrom))
-        .filter(point -> point.millis() > nowMillis - span * MINUTE_MILLIS)
+            minutes.stream().filter(point -> point.millis() < recentFromMillis),
+            recent.stream().filter(point -> point.millis() >= recentFromMillis))
+        .filter(point -> point.millis() > nowMillis - spanMinutes * MINUTE_MILLIS)
         .toList();
   }
 
   /** Serves the history as JSON. The {@code minutes} query parameter selects the time span. */
-  public HttpResponse page(HttpRequest request, long nowMillis) {
-    long span = Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);
-    return DashboardJson.response(last(span, nowMillis));
+  public HttpResponse serve(HttpRequest request, long nowMillis) {
+    long spanMinutes = Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);
+    return DashboardJson.response(lastMinutes(spanMinutes, nowMillis));
   }
 }

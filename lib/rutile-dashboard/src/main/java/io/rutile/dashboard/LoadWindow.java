@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoadWindow {
   /** Rarer request types are summed as {@code other}, which bounds the size of a point. */
-  private static final int TYPES_MAX = 8;
+  private static final int MAX_REQUEST_TYPES = 8;
 
-  private static final MathContext DIGITS = new MathContext(4);
+  private static final MathContext PRECISION = new MathContext(4);
 
   private final Map<String, Double> rates = new HashMap<>();
   private final Map<String, Long> peaks = new TreeMap<>();
@@ -64,7 +64,7 @@ final class LoadWindow {
         .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
         .forEachOrdered(rate ->
             requests.merge(
-                requests.size() < TYPES_MAX ? rate.getKey() : "other",
+                requests.size() < MAX_REQUEST_TYPES ? rate.getKey() : "other",
                 rate.getValue(),
                 Double::sum));
     requests.replaceAll((_, sum) -> rounded(sum / rounds));
@@ -79,8 +79,8 @@ final class LoadWindow {
   }
 
   /** Interpolates within the bucket, as Prometheus does. */
-  private @Nullable Double percentile(double share) {
-    double rank = share * latencies.values().stream().mapToLong(Long::longValue).sum();
+  private @Nullable Double percentile(double quantile) {
+    double rank = quantile * latencies.values().stream().mapToLong(Long::longValue).sum();
     double lower = 0;
     for (Map.Entry<Double, Long> bucket : latencies.entrySet()) {
       if (bucket.getValue() > 0 && rank <= bucket.getValue()) {
@@ -93,6 +93,6 @@ final class LoadWindow {
   }
 
   private static double rounded(double value) {
-    return new BigDecimal(value, DIGITS).doubleValue();
+    return new BigDecimal(value, PRECISION).doubleValue();
   }
 }

@@ -35,13 +35,13 @@ public final class ProfilePages implements AutoCloseable {
           + "style-src 'unsafe-inline'; img-src data:";
 
   private final ProfileTaker profiles = new ProfileTaker();
-  private final Supplier<String> server;
+  private final Supplier<String> serverName;
 
   /**
-   * @param server the process's name in titles
+   * @param serverName the process's name in titles
    */
-  public ProfilePages(Supplier<String> server) {
-    this.server = server;
+  public ProfilePages(Supplier<String> serverName) {
+    this.serverName = serverName;
   }
 
   /**
@@ -51,14 +51,14 @@ public final class ProfilePages implements AutoCloseable {
    * @param seconds the default duration
    * @param format the default format
    */
-  public HttpResponse answer(HttpRequest request, ProfileEvent event, long seconds, Format format)
+  public HttpResponse serve(HttpRequest request, ProfileEvent event, long seconds, Format format)
       throws InterruptedException {
-    ProfileEvent wanted = event(request, event);
-    Format shown = format(request, format);
-    long length = request.longQueryParameter("seconds", seconds);
-    ProfileReport report = take(request, wanted, length);
-    String title = Texts.format("%s: %s, %d s", wanted.title(), server.get(), length);
-    return switch (shown) {
+    ProfileEvent requestedEvent = event(request, event);
+    Format requestedFormat = format(request, format);
+    long durationSeconds = request.longQueryParameter("seconds", seconds);
+    ProfileReport report = take(request, requestedEvent, durationSeconds);
+    String title = Texts.format("%s: %s, %d s", requestedEvent.title(), serverName.get(), durationSeconds);
+    return switch (requestedFormat) {
       case HTML ->
           HttpResponse.bytes(200, "text/html; charset=utf-8", report.flameGraph(title))
               .withHeader("content-security-policy", GRAPH_POLICY);
@@ -127,9 +127,9 @@ public final class ProfilePages implements AutoCloseable {
 
   /** Detects {@code go tool pprof}, which reads only its own format but sends no Accept header. */
   public static boolean isGoTool(HttpRequest request) {
-    String program = request.header("user-agent");
-    return program != null
-        && program.startsWith("Go-http-client")
+    String userAgent = request.header("user-agent");
+    return userAgent != null
+        && userAgent.startsWith("Go-http-client")
         && request.header("accept") == null;
   }
 

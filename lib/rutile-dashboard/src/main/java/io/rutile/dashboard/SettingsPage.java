@@ -20,24 +20,24 @@ public final class SettingsPage {
       List<ConfigItem> items,
       Map<String, ? extends @Nullable Object> values,
       Map<String, ? extends @Nullable Object> defaults) {
-    List<Object> all = new ArrayList<>();
+    List<Object> settings = new ArrayList<>();
     for (ConfigItem item : items) {
       Object value = values.get(item.key());
       if (value != null) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("key", item.key());
-        json.put("value", shown(value));
-        json.put("default", item.defaultValue() == null ? null : shown(defaults.get(item.key())));
+        json.put("value", toDisplayString(value));
+        json.put("default", item.defaultValue() == null ? null : toDisplayString(defaults.get(item.key())));
         json.put("about", item.about());
         json.put("allowed", item.allowed());
         json.put("online", item.online());
-        all.add(json);
+        settings.add(json);
       }
     }
-    return HttpResponse.json(all);
+    return HttpResponse.json(settings);
   }
 
-  private static String shown(@Nullable Object value) {
+  private static String toDisplayString(@Nullable Object value) {
     String text = value == null ? "" : String.valueOf(value);
     return text.isEmpty() || text.equals("[]") || text.equals("{}") ? "–" : text;
   }

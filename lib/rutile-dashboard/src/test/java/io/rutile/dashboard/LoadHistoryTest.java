@@ -26,7 +26,7 @@ class LoadHistoryTest {
         Map.of(1L, totals(5_000, 6, 50, 0), 2L, totals(5_000, 3.5, 0, 50)),
         Map.of("regions", 7L));
 
-    assertThat(history.last(1, START + 5_000))
+    assertThat(history.lastMinutes(1, START + 5_000))
         .containsExactly(
             new LoadPoint(
                 START + 5_000,
@@ -43,7 +43,7 @@ class LoadHistoryTest {
     history.record(START, Map.of(1L, totals(0, 900, 10, 0)), Map.of());
     history.record(START + 5_000, Map.of(1L, totals(5_000, 2, 500, 0)), Map.of());
 
-    LoadPoint point = history.last(1, START + 5_000).getFirst();
+    LoadPoint point = history.lastMinutes(1, START + 5_000).getFirst();
     assertThat(point.requests()).isEmpty();
     assertThat(point.cpuCores()).isZero();
     assertThat(point.p99Seconds()).isNull();
@@ -56,8 +56,8 @@ class LoadHistoryTest {
       history.record(now, Map.of(), Map.of("unavailable", now == end - 7_215_000 ? 3L : 0L));
     }
 
-    assertThat(history.last(60, end)).hasSize(720);
-    assertThat(history.last(Integer.MAX_VALUE, end))
+    assertThat(history.lastMinutes(60, end)).hasSize(720);
+    assertThat(history.lastMinutes(Integer.MAX_VALUE, end))
         .hasSize(LoadHistory.MINUTES_KEPT)
         .filteredOn(point -> point.peaks().containsValue(3L))
         .hasSize(1);
@@ -73,7 +73,7 @@ class LoadHistoryTest {
     history.record(
         START + 1_000, Map.of(1L, new LoadTotals(1_000, BOUNDS, requests, 0, 0)), Map.of());
 
-    assertThat(history.last(1, START).getFirst().requests())
+    assertThat(history.lastMinutes(1, START).getFirst().requests())
         .hasSize(9)
         .containsEntry("type20", 20.0)
         .containsEntry("other", 78.0);
@@ -85,7 +85,7 @@ class LoadHistoryTest {
       history.record(now, Map.of(), Map.of());
     }
 
-    assertThat(history.last(1, START))
+    assertThat(history.lastMinutes(1, START))
         .extracting(LoadPoint::millis)
         .containsExactly(START + 5_000, START + 7_000);
   }

@@ -37,7 +37,7 @@ public final class JvmReports {
       }
     } catch (IOException e) {
       throw ProfilerException.failed(
-          "failed to write the thread dump (" + WorkDirectory.advice() + ")", e);
+          "failed to write the thread dump (" + WorkDirectory.hint() + ")", e);
     } catch (JMException e) {
       throw ProfilerException.failed("failed to dump the threads", e);
     }

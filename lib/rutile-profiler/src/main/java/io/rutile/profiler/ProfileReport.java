@@ -47,7 +47,7 @@ public final class ProfileReport {
    */
   public byte[] flameGraph(String title) {
     byte[] page = flame("--title", SvgFlameGraph.escaped(title), "--inverted");
-    return adapted(new String(page, StandardCharsets.UTF_8)).getBytes(StandardCharsets.UTF_8);
+    return patchPage(new String(page, StandardCharsets.UTF_8)).getBytes(StandardCharsets.UTF_8);
   }
 
   /**
@@ -55,7 +55,7 @@ public final class ProfileReport {
    * frame name that does not fit is truncated to its package, which most frames share, instead of
    * to its method.
    */
-  private static String adapted(String page) {
+  private static String patchPage(String page) {
     return page.replaceFirst(
             "</style>",
             """
@@ -115,8 +115,8 @@ public final class ProfileReport {
     return out.toByteArray();
   }
 
-  private Arguments arguments(String... more) {
-    List<String> all = new ArrayList<>(List.of(more));
+  private Arguments arguments(String... extraArguments) {
+    List<String> all = new ArrayList<>(List.of(extraArguments));
     all.add("--threads");
     if (event != ProfileEvent.CPU) {
       all.add(event == ProfileEvent.LOCK ? "--lock" : "--alloc");

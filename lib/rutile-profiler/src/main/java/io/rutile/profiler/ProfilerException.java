@@ -32,7 +32,7 @@ public final class ProfilerException extends RutileException {
             + " Hz");
   }
 
-  static ProfilerException failed(String what, Throwable cause) {
-    return new ProfilerException(what + ": " + cause.getMessage(), cause);
+  static ProfilerException failed(String message, Throwable cause) {
+    return new ProfilerException(message + ": " + cause.getMessage(), cause);
   }
 }

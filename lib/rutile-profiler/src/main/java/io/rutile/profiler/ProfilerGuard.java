@@ -94,7 +94,7 @@ public final class ProfilerGuard implements AutoCloseable {
     } catch (IOException e) {
       release(recording);
       throw ProfilerException.failed(
-          "failed to create the recording file (" + WorkDirectory.advice() + ")", e);
+          "failed to create the recording file (" + WorkDirectory.hint() + ")", e);
     } catch (RuntimeException e) {
       release(recording);
       throw e;
@@ -152,8 +152,8 @@ public final class ProfilerGuard implements AutoCloseable {
     try {
       return done.join();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof ProfilerException refusal) {
-        throw refusal;
+      if (e.getCause() instanceof ProfilerException failure) {
+        throw failure;
       }
       throw ProfilerException.failed("the profiler failed", Objects.requireNonNull(e.getCause()));
     }
@@ -164,25 +164,25 @@ public final class ProfilerGuard implements AutoCloseable {
       return AsyncProfiler.getInstance();
     } catch (IllegalStateException | UnsatisfiedLinkError e) {
       throw ProfilerException.failed(
-          "failed to load async-profiler (" + WorkDirectory.advice() + ")", e);
+          "failed to load async-profiler (" + WorkDirectory.hint() + ")", e);
     }
   }
 
   private static void startFirstAllowed(
       AsyncProfiler profiler, ProfileEvent event, Path recording, int frequency) {
-    IllegalStateException refusal = null;
-    for (String one : commands(event, frequency)) {
+    IllegalStateException lastFailure = null;
+    for (String command : commands(event, frequency)) {
       try {
-        profiler.execute("start,jfr," + one + ",file=" + recording);
+        profiler.execute("start,jfr," + command + ",file=" + recording);
         return;
       } catch (IllegalStateException e) {
-        refusal = e;
+        lastFailure = e;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
     throw ProfilerException.failed(
-        "no CPU sampling method is permitted on this system", Objects.requireNonNull(refusal));
+        "no CPU sampling method is permitted on this system", Objects.requireNonNull(lastFailure));
   }
 
   /** The profiler options that can record the event, in order of preference. */

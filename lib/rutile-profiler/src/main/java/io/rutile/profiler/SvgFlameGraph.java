@@ -11,8 +11,8 @@ import java.util.TreeMap;
 final class SvgFlameGraph {
   private static final int WIDTH = 1200;
   private static final int MARGIN = 10;
-  private static final int TITLE = 40;
-  private static final int ROW = 18;
+  private static final int TITLE_HEIGHT = 40;
+  private static final int ROW_HEIGHT = 18;
   private static final double CHAR_WIDTH = 6.6;
 
   /** Narrower frames would be invisible. */
@@ -21,7 +21,7 @@ final class SvgFlameGraph {
   private final StringBuilder frames = new StringBuilder();
   private final double scale;
   private final long total;
-  private int deepest;
+  private int maxDepth;
 
   private SvgFlameGraph(long total) {
     this.total = total;
@@ -58,39 +58,39 @@ final class SvgFlameGraph {
     }
   }
 
-  private void draw(String name, Frame frame, long before, int depth) {
+  private void draw(String name, Frame frame, long offset, int depth) {
     double width = frame.count * scale;
     if (width < MIN_WIDTH) {
       return;
     }
-    deepest = Math.max(deepest, depth);
-    double x = MARGIN + before * scale;
-    int y = TITLE + depth * ROW;
-    String shown = name.replaceFirst("_\\[[0-9a-z]]$", "");
+    maxDepth = Math.max(maxDepth, depth);
+    double x = MARGIN + offset * scale;
+    int y = TITLE_HEIGHT + depth * ROW_HEIGHT;
+    String label = name.replaceFirst("_\\[[0-9a-z]]$", "");
     frames
         .append("<g><title>")
-        .append(escaped(shown))
+        .append(escaped(label))
         .append(format(" (%.2f%%)", 100.0 * frame.count / Math.max(1, total)))
         .append("</title>")
         .append(
-            format("<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\"", x, y, width, ROW - 1))
+            format("<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\"", x, y, width, ROW_HEIGHT - 1))
         .append(" fill=\"")
         .append(color(name))
         .append("\" rx=\"2\"/>");
-    int letters = (int) ((width - 6) / CHAR_WIDTH);
-    if (letters >= 3) {
-      String fitting = shown.length() <= letters ? shown : shown.replaceFirst("^(\\w+/)+", "");
-      String text = fitting.length() <= letters ? fitting : fitting.substring(0, letters - 1) + "…";
+    int maxChars = (int) ((width - 6) / CHAR_WIDTH);
+    if (maxChars >= 3) {
+      String shortLabel = label.length() <= maxChars ? label : label.replaceFirst("^(\\w+/)+", "");
+      String text = shortLabel.length() <= maxChars ? shortLabel : shortLabel.substring(0, maxChars - 1) + "…";
       frames
           .append(format("<text x=\"%.1f\" y=\"%d\">", x + 3, y + 13))
           .append(escaped(text))
           .append("</text>");
     }
     frames.append("</g>\n");
-    long at = before;
+    long childOffset = offset;
     for (Map.Entry<String, Frame> next : frame.callees.entrySet()) {
-      draw(next.getKey(), next.getValue(), at, depth + 1);
-      at += next.getValue().count;
+      draw(next.getKey(), next.getValue(), childOffset, depth + 1);
+      childOffset += next.getValue().count;
     }
   }
 
@@ -104,7 +104,7 @@ final class SvgFlameGraph {
   }
 
   private String document(String title) {
-    int height = TITLE + (deepest + 1) * ROW + MARGIN;
+    int height = TITLE_HEIGHT + (maxDepth + 1) * ROW_HEIGHT + MARGIN;
     return format(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" width=\"%d\""
                 + " height=\"%d\" font-family=\"monospace\" font-size=\"11\">\n",

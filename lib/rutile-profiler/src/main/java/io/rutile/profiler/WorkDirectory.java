@@ -17,7 +17,7 @@ final class WorkDirectory {
   }
 
   /** The hint for a failure that the directory may have caused. */
-  static String advice() {
+  static String hint() {
     return path()
         + " must be writable and not mounted noexec; -D"
         + PROPERTY

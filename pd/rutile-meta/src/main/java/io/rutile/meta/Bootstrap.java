@@ -9,11 +9,11 @@ import java.util.List;
  * The bootstrap configuration of a member that has nothing on disk.
  *
  * @param members the initial members and their addresses
- * @param founder whether this member is one of the initial members, which all start from the same
+ * @param initialMember whether this member is one of the initial members, which all start from the same
  *     configuration. Otherwise it was added to a running group, has no vote yet, and gets its state
  *     from the leader
  */
-public record Bootstrap(List<MemberRecord> members, boolean founder) {
+public record Bootstrap(List<MemberRecord> members, boolean initialMember) {
   /** The index of the snapshot that the initial members start from. */
   static final long FIRST_INDEX = 1;
 
@@ -21,8 +21,8 @@ public record Bootstrap(List<MemberRecord> members, boolean founder) {
     members = List.copyOf(members);
   }
 
-  public static Bootstrap of(List<MemberRecord> founders) {
-    return new Bootstrap(founders, true);
+  public static Bootstrap of(List<MemberRecord> initialMembers) {
+    return new Bootstrap(initialMembers, true);
   }
 
   public static Bootstrap joining(List<MemberRecord> members) {
@@ -30,10 +30,10 @@ public record Bootstrap(List<MemberRecord> members, boolean founder) {
   }
 
   /** Returns the initial snapshot. A joining member's has no Raft configuration. */
-  MetaSnapshot firstSnapshot() {
+  MetaSnapshot initialSnapshot() {
     MetaSnapshot.Builder base =
         MetaSnapshot.newBuilder().setRevision(MvccState.FIRST_REVISION).addAllMembers(members);
-    if (founder) {
+    if (initialMember) {
       ConfState.Builder voters = ConfState.newBuilder();
       members.stream().map(MemberRecord::getId).sorted().forEach(voters::addVoters);
       base.setAppliedIndex(FIRST_INDEX).setAppliedTerm(1).setConfState(voters);

@@ -22,8 +22,8 @@ final class ElectionRetry {
   /** The minimum delay, which allows for an election's two disk writes and network round trip. */
   private final int minTicks;
 
-  private final int firstWindow;
-  private final int lastWindow;
+  private final int initialWindow;
+  private final int maxWindow;
   private int window;
   private int ticksLeft;
 
@@ -31,18 +31,18 @@ final class ElectionRetry {
     this.node = node;
     this.random = random;
     this.minTicks = Math.max(2, electionTicks / 5);
-    this.firstWindow = Math.max(1, electionTicks * 3 / 10);
-    this.lastWindow = 2 * electionTicks;
-    this.window = firstWindow;
+    this.initialWindow = Math.max(1, electionTicks * 3 / 10);
+    this.maxWindow = 2 * electionTicks;
+    this.window = initialWindow;
   }
 
   void tick() {
     if (node.leaderId() != 0) {
       ticksLeft = 0;
-      window = firstWindow;
+      window = initialWindow;
     } else if (ticksLeft == 0) {
       ticksLeft = minTicks + random.nextInt(window);
-      window = Math.min(2 * window, lastWindow);
+      window = Math.min(2 * window, maxWindow);
     } else if (--ticksLeft == 0) {
       node.campaign();
     }

@@ -36,14 +36,14 @@ public record Footprint(
       return new Footprint(totalBytes, 0, 0, 0, 0);
     }
     ByteString key = newest.getKey();
-    long live = KeyHistory.KEY_BYTES + KeyHistory.weight(newest);
+    long live = KeyHistory.KEY_OVERHEAD_BYTES + KeyHistory.heapBytes(newest);
     boolean essential =
         newest.getLease() != 0
             || key.startsWith(TIDB)
             || key.startsWith(TOPOLOGY)
             || key.startsWith(GAPS);
     long data = (long) key.size() + newest.getValue().size();
-    return new Footprint(totalBytes, live, essential ? live : 0, data, ParsedCopies.bytes(newest));
+    return new Footprint(totalBytes, live, essential ? live : 0, data, ParsedValueSize.bytes(newest));
   }
 
   /**
@@ -65,8 +65,8 @@ public record Footprint(
 
   private static Footprint growth(MvccState state, PutRequest put) {
     KeyValue old = state.get(put.getKey(), Long.MAX_VALUE);
-    KeyValue next = TxnRun.version(put, old, 0);
-    long total = KeyHistory.weight(next) + (old == null ? KeyHistory.KEY_BYTES : 0);
+    KeyValue next = TxnRun.newVersion(put, old, 0);
+    long total = KeyHistory.heapBytes(next) + (old == null ? KeyHistory.KEY_OVERHEAD_BYTES : 0);
     Footprint after = of(next, total);
     Footprint before = of(old, 0);
     long live = Math.max(0, after.liveBytes - before.liveBytes);
@@ -89,13 +89,13 @@ public record Footprint(
     return plus(other, 1);
   }
 
-  Footprint plus(Footprint other, long times) {
+  Footprint plus(Footprint other, long factor) {
     return new Footprint(
-        totalBytes + times * other.totalBytes,
-        liveBytes + times * other.liveBytes,
-        essentialBytes + times * other.essentialBytes,
-        dataBytes + times * other.dataBytes,
-        parsedBytes + times * other.parsedBytes);
+        totalBytes + factor * other.totalBytes,
+        liveBytes + factor * other.liveBytes,
+        essentialBytes + factor * other.essentialBytes,
+        dataBytes + factor * other.dataBytes,
+        parsedBytes + factor * other.parsedBytes);
   }
 
   Footprint minus(Footprint other) {

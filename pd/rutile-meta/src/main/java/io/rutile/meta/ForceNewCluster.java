@@ -34,19 +34,19 @@ public final class ForceNewCluster {
     /**
      * Returns the writes that skip past anything that the lost members may have reserved.
      *
-     * @param stored looks up a key on this member; null if absent
+     * @param lookup looks up a key on this member; null if absent
      */
-    TxnRequest skip(Function<String, byte @Nullable []> stored);
+    TxnRequest skip(Function<String, byte @Nullable []> lookup);
   }
 
   private final MetaStoreOptions options;
   private final MetaMachine machine;
   private final MetaLog log;
 
-  private ForceNewCluster(MetaStoreOptions options, MetaSnapshot base, SnapshotStore file) {
+  private ForceNewCluster(MetaStoreOptions options, MetaSnapshot base, SnapshotStore snapshotStore) {
     this.options = options;
     this.machine = new MetaMachine(options.clock(), base);
-    this.log = new MetaLog(options.log(), base, file);
+    this.log = new MetaLog(options.log(), base, snapshotStore);
   }
 
   /**
@@ -57,22 +57,22 @@ public final class ForceNewCluster {
    * @throws MetaStoreException if the member has no data, or was removed from its group
    */
   public static boolean removeOtherMembers(MetaStoreOptions options, Reservations reservations) {
-    SnapshotStore file = new SnapshotStore(options.directory());
-    MetaSnapshot stored = file.load();
+    SnapshotStore snapshotStore = new SnapshotStore(options.directory());
+    MetaSnapshot stored = snapshotStore.load();
     if (stored == null || stored.getConfState().getVotersCount() == 0) {
       throw noData(options.directory());
     }
     if (!MembershipChanges.contains(stored.getConfState(), options.memberId())) {
       throw MetaStoreException.removed();
     }
-    ForceNewCluster survivor = new ForceNewCluster(options, stored, file);
+    ForceNewCluster survivor = new ForceNewCluster(options, stored, snapshotStore);
     TreeSet<Long> others = survivor.replay(stored.getConfState());
     if (others.isEmpty()) {
       return false;
     }
     others.forEach(survivor::remove);
     survivor.apply(MetaCommand.newBuilder().setTxn(reservations.skip(survivor::get)).build());
-    file.save(
+    snapshotStore.save(
         survivor.machine.snapshot(ConfState.newBuilder().addVoters(options.memberId()).build()));
     return true;
   }
@@ -96,9 +96,9 @@ public final class ForceNewCluster {
     for (long index = machine.appliedIndex() + 1; index <= log.lastIndex(); index++) {
       Entry entry = log.entries(index, index + 1, Long.MAX_VALUE).getFirst();
       apply(entry, others);
-      machine.applied(index, entry.getTerm());
-      MemberRecord now = machine.member(options.memberId());
-      self = now == null ? self : now;
+      machine.setApplied(index, entry.getTerm());
+      MemberRecord current = machine.member(options.memberId());
+      self = current == null ? self : current;
     }
     if (self != null && machine.member(options.memberId()) == null) {
       machine.changeMember(
@@ -128,7 +128,7 @@ public final class ForceNewCluster {
   private void apply(MetaCommand command) {
     try {
       machine.apply(command);
-    } catch (MetaStoreException refused) {
+    } catch (MetaStoreException e) {
       // A rejected command leaves the state unchanged, as it would have on the leader.
     }
   }

@@ -17,7 +17,7 @@ public final class HistoryCompactor {
   /** How long a revision stays readable. */
   static final long RETENTION_NANOS = 60 * MINUTE_NANOS;
 
-  static final long SAMPLE_NANOS = 5 * MINUTE_NANOS;
+  static final long SAMPLE_INTERVAL_NANOS = 5 * MINUTE_NANOS;
 
   private record Sample(long nanos, long revision) {}
 
@@ -36,7 +36,7 @@ public final class HistoryCompactor {
    */
   public void run() {
     long now = clock.monotonicNanos();
-    if (samples.isEmpty() || now - samples.getLast().nanos >= SAMPLE_NANOS) {
+    if (samples.isEmpty() || now - samples.getLast().nanos >= SAMPLE_INTERVAL_NANOS) {
       samples.add(new Sample(now, store.revision()));
     }
     long revision = 0;

@@ -63,12 +63,12 @@ public final class IncomingSnapshot implements AutoCloseable {
    */
   public CompletableFuture<Void> install() throws IOException {
     MessageFile<MetaSnapshot> file = SnapshotStore.fileAt(path);
-    ByteString inline = message.getSnapshot().getData();
-    if (!inline.isEmpty()) {
-      file.save(MetaSnapshot.parseFrom(inline));
+    ByteString inlineData = message.getSnapshot().getData();
+    if (!inlineData.isEmpty()) {
+      file.save(MetaSnapshot.parseFrom(inlineData));
     }
-    try (FileChannel written = FileChannel.open(path, StandardOpenOption.WRITE)) {
-      written.force(true);
+    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
+      channel.force(true);
     }
     file.verify();
     CompletableFuture<Void> done = new CompletableFuture<>();

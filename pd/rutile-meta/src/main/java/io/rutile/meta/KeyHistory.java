@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyHistory {
   /** The heap overhead of a version, excluding its key and value. */
-  static final int VERSION_BYTES = 160;
+  static final int VERSION_OVERHEAD_BYTES = 160;
 
   /** The heap overhead of a key's entries in the map, in a snapshot and in the lease table. */
-  static final int KEY_BYTES = 192;
+  static final int KEY_OVERHEAD_BYTES = 192;
 
-  private static final int PIECE_BYTES = 32 << 10;
+  private static final int CHUNK_BYTES = 32 << 10;
 
   private final KeyValue[] versions;
   private final long bytes;
 
   private KeyHistory(KeyValue[] versions) {
-    this(versions, KEY_BYTES + Arrays.stream(versions).mapToLong(KeyHistory::weight).sum());
+    this(versions, KEY_OVERHEAD_BYTES + Arrays.stream(versions).mapToLong(KeyHistory::heapBytes).sum());
   }
 
   private KeyHistory(KeyValue[] versions, long bytes) {
@@ -33,30 +33,30 @@ final class KeyHistory {
     this.bytes = bytes;
   }
 
-  static long weight(KeyValue version) {
-    return (long) VERSION_BYTES + version.getKey().size() + version.getValue().size();
+  static long heapBytes(KeyValue version) {
+    return (long) VERSION_OVERHEAD_BYTES + version.getKey().size() + version.getValue().size();
   }
 
   /**
    * Splits a large key or value into small arrays. G1 rounds a large array up to whole regions,
    * which can double its size.
    */
-  static KeyValue packed(KeyValue version) {
-    return version.getSerializedSize() <= PIECE_BYTES
+  static KeyValue withChunkedBytes(KeyValue version) {
+    return version.getSerializedSize() <= CHUNK_BYTES
         ? version
         : version.toBuilder()
-            .setKey(inPieces(version.getKey()))
-            .setValue(inPieces(version.getValue()))
+            .setKey(splitIntoChunks(version.getKey()))
+            .setValue(splitIntoChunks(version.getValue()))
             .build();
   }
 
-  private static ByteString inPieces(ByteString bytes) {
-    List<ByteString> pieces = new ArrayList<>();
-    for (int from = 0; from < bytes.size(); from += PIECE_BYTES) {
-      ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + PIECE_BYTES));
-      pieces.add(UnsafeByteOperations.unsafeWrap(piece.toByteArray()));
+  private static ByteString splitIntoChunks(ByteString bytes) {
+    List<ByteString> chunks = new ArrayList<>();
+    for (int from = 0; from < bytes.size(); from += CHUNK_BYTES) {
+      ByteString chunk = bytes.substring(from, Math.min(bytes.size(), from + CHUNK_BYTES));
+      chunks.add(UnsafeByteOperations.unsafeWrap(chunk.toByteArray()));
     }
-    return ByteString.copyFrom(pieces);
+    return ByteString.copyFrom(chunks);
   }
 
   static KeyHistory of(KeyValue first) {
@@ -80,7 +80,7 @@ final class KeyHistory {
     }
     KeyValue[] extended = Arrays.copyOf(versions, versions.length + 1);
     extended[versions.length] = version;
-    return new KeyHistory(extended, bytes + weight(version));
+    return new KeyHistory(extended, bytes + heapBytes(version));
   }
 
   /** Returns the entry at {@code revision}, or null if the key did not exist then. */
@@ -123,16 +123,16 @@ final class KeyHistory {
    * none remains.
    */
   @Nullable KeyHistory compact(long compactRevision) {
-    int keep = indexAt(compactRevision);
-    if (keep < 0) {
+    int firstKept = indexAt(compactRevision);
+    if (firstKept < 0) {
       return this;
     }
-    if (isDeletion(versions[keep]) && versions[keep].getModRevision() < compactRevision) {
-      keep++;
+    if (isDeletion(versions[firstKept]) && versions[firstKept].getModRevision() < compactRevision) {
+      firstKept++;
     }
-    if (keep == versions.length) {
+    if (firstKept == versions.length) {
       return null;
     }
-    return keep == 0 ? this : new KeyHistory(Arrays.copyOfRange(versions, keep, versions.length));
+    return firstKept == 0 ? this : new KeyHistory(Arrays.copyOfRange(versions, firstKept, versions.length));
   }
 }

@@ -13,7 +13,7 @@ public final class KeyRanges {
   public static final Comparator<ByteString> ORDER = KeyRanges::compare;
 
   /** The range end that means "no upper bound". */
-  public static final ByteString TO_LAST = ByteString.copyFrom(new byte[] {0});
+  public static final ByteString UNBOUNDED_END = ByteString.copyFrom(new byte[] {0});
 
   private KeyRanges() {}
 
@@ -35,7 +35,7 @@ public final class KeyRanges {
   /** Returns the end of the range of all keys that start with {@code prefix}. */
   public static ByteString prefixEnd(ByteString prefix) {
     byte[] end = Bytes.prefixEnd(prefix.toByteArray());
-    return end.length == 0 ? TO_LAST : UnsafeByteOperations.unsafeWrap(end);
+    return end.length == 0 ? UNBOUNDED_END : UnsafeByteOperations.unsafeWrap(end);
   }
 
   public static boolean isSingleKey(ByteString rangeEnd) {
@@ -46,11 +46,11 @@ public final class KeyRanges {
     return rangeEnd.size() == 1 && rangeEnd.byteAt(0) == 0;
   }
 
-  public static boolean contains(ByteString key, ByteString rangeEnd, ByteString probe) {
+  public static boolean contains(ByteString key, ByteString rangeEnd, ByteString candidate) {
     if (isSingleKey(rangeEnd)) {
-      return key.equals(probe);
+      return key.equals(candidate);
     }
-    return ORDER.compare(probe, key) >= 0
-        && (isUnbounded(rangeEnd) || ORDER.compare(probe, rangeEnd) < 0);
+    return ORDER.compare(candidate, key) >= 0
+        && (isUnbounded(rangeEnd) || ORDER.compare(candidate, rangeEnd) < 0);
   }
 }

@@ -3,5 +3,5 @@ package io.rutile.meta;
 /** Receives leadership changes in order. Called on the store's thread, so it must not block. */
 @FunctionalInterface
 public interface LeadershipListener {
-  void changed(Leadership leadership);
+  void onLeadershipChanged(Leadership leadership);
 }

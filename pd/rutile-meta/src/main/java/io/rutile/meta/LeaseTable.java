@@ -22,7 +22,7 @@ final class LeaseTable implements LeaseView {
    * The maximum number of leases to expire at a time. A new leader renews all leases together, so
    * any number can expire at once.
    */
-  static final int EXPIRY_BATCH = 2_000;
+  static final int MAX_EXPIRY_BATCH = 2_000;
 
   private static final class Lease {
     private final long ttlSeconds;
@@ -36,7 +36,7 @@ final class LeaseTable implements LeaseView {
   }
 
   private final ConcurrentSkipListMap<Long, Lease> leases = new ConcurrentSkipListMap<>();
-  private final Map<ByteString, Long> leaseOfKey = new ConcurrentHashMap<>();
+  private final Map<ByteString, Long> leaseByKey = new ConcurrentHashMap<>();
   private final Clock clock;
 
   LeaseTable(Clock clock) {
@@ -62,7 +62,7 @@ final class LeaseTable implements LeaseView {
     Lease lease = leases.remove(id);
     if (lease != null) {
       for (ByteString key : lease.keys) {
-        leaseOfKey.remove(key, id);
+        leaseByKey.remove(key, id);
       }
     }
   }
@@ -72,12 +72,12 @@ final class LeaseTable implements LeaseView {
     Lease lease = leases.get(leaseId);
     if (lease != null) {
       lease.keys.add(key);
-      leaseOfKey.put(key, leaseId);
+      leaseByKey.put(key, leaseId);
     }
   }
 
   void detach(ByteString key) {
-    Long old = leaseOfKey.remove(key);
+    Long old = leaseByKey.remove(key);
     Lease lease = old == null ? null : leases.get(old);
     if (lease != null) {
       lease.keys.remove(key);
@@ -100,24 +100,24 @@ final class LeaseTable implements LeaseView {
     }
   }
 
-  /** Returns up to {@link #EXPIRY_BATCH} expired leases. */
+  /** Returns up to {@link #MAX_EXPIRY_BATCH} expired leases. */
   List<Long> expired() {
     long now = clock.monotonicNanos();
-    List<Long> over = new ArrayList<>();
+    List<Long> expiredIds = new ArrayList<>();
     for (Map.Entry<Long, Lease> entry : leases.entrySet()) {
       if (entry.getValue().deadlineNanos - now < 0) {
-        over.add(entry.getKey());
-        if (over.size() == EXPIRY_BATCH) {
+        expiredIds.add(entry.getKey());
+        if (expiredIds.size() == MAX_EXPIRY_BATCH) {
           break;
         }
       }
     }
-    return over;
+    return expiredIds;
   }
 
   void clear() {
     leases.clear();
-    leaseOfKey.clear();
+    leaseByKey.clear();
   }
 
   @Override

@@ -23,14 +23,14 @@ public final class MemberIds {
   /**
    * Returns the ID of an initial member: a hash of its peer URLs, which every member can compute.
    */
-  public static long founding(List<String> peerUrls) {
+  public static long forInitialMember(List<String> peerUrls) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()));
   }
 
   /**
    * Returns the ID of a member that joins later. It includes the time, since URLs can be reused.
    */
-  public static long joining(List<String> peerUrls, long nowMillis) {
+  public static long forJoiningMember(List<String> peerUrls, long nowMillis) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()) + "@" + nowMillis);
   }
 
@@ -38,9 +38,9 @@ public final class MemberIds {
    * Returns the group ID: a hash of the initial members, used to reject messages from another
    * cluster.
    */
-  public static long group(List<MemberRecord> founders, String token) {
+  public static long groupId(List<MemberRecord> initialMembers, String token) {
     List<String> ids = new ArrayList<>();
-    founders.forEach(member -> ids.add(Long.toUnsignedString(member.getId())));
+    initialMembers.forEach(member -> ids.add(Long.toUnsignedString(member.getId())));
     ids.sort(null);
     if (!token.equals(DEFAULT_TOKEN)) {
       ids.add(token);
@@ -66,22 +66,22 @@ public final class MemberIds {
    */
   public static List<MemberRecord> parse(List<String> initialCluster) {
     Map<String, List<String>> urlsByName = new LinkedHashMap<>();
-    for (String part : initialCluster) {
-      int equals = part.indexOf('=');
-      if (equals <= 0 || equals == part.length() - 1) {
+    for (String entry : initialCluster) {
+      int separator = entry.indexOf('=');
+      if (separator <= 0 || separator == entry.length() - 1) {
         throw new MetaStoreException(
             MetaStoreException.Kind.INVALID,
-            "initial-cluster: \"" + part + "\" must be name=http://host:port");
+            "initial-cluster: \"" + entry + "\" must be name=http://host:port");
       }
       urlsByName
-          .computeIfAbsent(part.substring(0, equals), name -> new ArrayList<>())
-          .add(part.substring(equals + 1));
+          .computeIfAbsent(entry.substring(0, separator), name -> new ArrayList<>())
+          .add(entry.substring(separator + 1));
     }
     List<MemberRecord> members = new ArrayList<>();
     urlsByName.forEach((name, urls) ->
         members.add(
             MemberRecord.newBuilder()
-                .setId(founding(urls))
+                .setId(forInitialMember(urls))
                 .setName(name)
                 .addAllPeerUrls(urls)
                 .build()));

@@ -27,23 +27,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class MembershipChanges {
   /** The maximum number of entries by which a learner may lag when it is promoted. */
-  private static final long CAUGHT_UP_ENTRIES = 100;
+  private static final long MAX_PROMOTION_LAG_ENTRIES = 100;
 
   /** How long to look for a transfer target. A live member responds within two ticks. */
-  private static final int SUCCESSOR_TICKS = 10;
+  private static final int TRANSFEREE_SEARCH_TICKS = 10;
 
   /** How long a leader waits for its lease after a transfer has timed out. */
-  private static final int LEASELESS_TICKS = 5;
+  private static final int MAX_TICKS_WITHOUT_LEASE = 5;
 
-  private static final int MEMBERS_MAX = 64;
+  private static final int MAX_MEMBERS = 64;
 
   private final long selfId;
   private final RaftNode node;
   private final MetaMachine machine;
   private final PendingWrites pending;
-  private long successor;
-  private int successorTicks;
-  private int leaselessTicks;
+  private long transferee;
+  private int transfereeSearchTicks;
+  private int ticksWithoutLease;
 
   MembershipChanges(long selfId, RaftNode node, MetaMachine machine, PendingWrites pending) {
     this.selfId = selfId;
@@ -54,9 +54,9 @@ final class MembershipChanges {
 
   /** Adds or removes a member. Always completes {@code done}. */
   void change(MemberRecord record, CompletableFuture<Object> done) {
-    MetaStoreException refusal = record.getRemoved() ? removal(record.getId()) : addition(record);
-    if (refusal != null) {
-      done.completeExceptionally(refusal);
+    MetaStoreException error = record.getRemoved() ? checkRemoval(record.getId()) : checkAddition(record);
+    if (error != null) {
+      done.completeExceptionally(error);
       return;
     }
     long sequence = pending.add(done);
@@ -76,7 +76,7 @@ final class MembershipChanges {
               ? MetaStoreException.Kind.MEMBER
               : MetaStoreException.Kind.BUSY;
       String text = "etcdserver: cannot change members now: " + e.reason();
-      pending.refuse(sequence, new MetaStoreException(kind, text));
+      pending.fail(sequence, new MetaStoreException(kind, text));
     }
   }
 
@@ -89,26 +89,26 @@ final class MembershipChanges {
             .build());
   }
 
-  private static MetaStoreException refused(String text) {
+  private static MetaStoreException memberError(String text) {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 
-  private @Nullable MetaStoreException addition(MemberRecord record) {
-    if (machine.members().size() >= MEMBERS_MAX) {
-      return refused("etcdserver: too many members; remove those that never started");
+  private @Nullable MetaStoreException checkAddition(MemberRecord record) {
+    if (machine.members().size() >= MAX_MEMBERS) {
+      return memberError("etcdserver: too many members; remove those that never started");
     }
     for (MemberRecord member : machine.members()) {
       if (member.getId() == record.getId()) {
-        return refused("etcdserver: member ID already exist");
+        return memberError("etcdserver: member ID already exist");
       }
       if (member.getPeerUrlsList().stream().anyMatch(record.getPeerUrlsList()::contains)) {
-        return refused("etcdserver: Peer URLs already exists");
+        return memberError("etcdserver: Peer URLs already exists");
       }
     }
     return null;
   }
 
-  private @Nullable MetaStoreException removal(long memberId) {
+  private @Nullable MetaStoreException checkRemoval(long memberId) {
     if (machine.member(memberId) == null) {
       return MetaMachine.memberNotFound();
     }
@@ -122,23 +122,23 @@ final class MembershipChanges {
     }
     return active > remaining / 2
         ? null
-        : refused("etcdserver: re-configuration failed due to not enough started members");
+        : memberError("etcdserver: re-configuration failed due to not enough started members");
   }
 
   /**
    * Promotes one learner that has caught up. It must have published its name and URLs: until then,
    * a process that joins with an empty directory at its peer URL replaces it.
    */
-  void promote() {
+  void promoteLearner() {
     if (node.status().confState().getLearnersCount() == 0 || node.replication().hasPendingConf()) {
       return;
     }
     for (PeerProgress member : node.status().progress()) {
       if (member.learner()
-          && machine.hasRun(member.id())
+          && machine.hasStarted(member.id())
           && member.recentActive()
           && member.state() == ProgressState.REPLICATE
-          && member.match() + CAUGHT_UP_ENTRIES >= node.lastIndex()) {
+          && member.match() + MAX_PROMOTION_LAG_ENTRIES >= node.lastIndex()) {
         try {
           propose(ConfChangeType.AddNode, member.id(), ByteString.EMPTY);
         } catch (ProposalDroppedException e) {
@@ -155,28 +155,28 @@ final class MembershipChanges {
    * heard from every member yet, so this retries for a few ticks.
    */
   void transfer(long memberId) {
-    successor = memberId;
-    successorTicks = SUCCESSOR_TICKS;
+    transferee = memberId;
+    transfereeSearchTicks = TRANSFEREE_SEARCH_TICKS;
     tryTransfer();
   }
 
   private void tryTransfer() {
     node.status().progress().stream()
         .filter(member -> member.id() != selfId && !member.learner() && member.recentActive())
-        .filter(member -> successor == 0 || member.id() == successor)
+        .filter(member -> transferee == 0 || member.id() == transferee)
         .max(Comparator.comparingLong(PeerProgress::match))
         .ifPresent(member -> {
-          successorTicks = 0;
+          transfereeSearchTicks = 0;
           node.transferLeader(member.id());
         });
   }
 
   void tick() {
-    if (successorTicks > 0) {
-      successorTicks--;
+    if (transfereeSearchTicks > 0) {
+      transfereeSearchTicks--;
       tryTransfer();
     }
-    resignIfLeaseless();
+    stepDownIfLeaseLost();
   }
 
   /**
@@ -184,10 +184,10 @@ final class MembershipChanges {
    * every voter has acknowledged a later entry, which never happens while a voter is down. PD
    * cannot serve without a lease, and a new term also cancels the transfer.
    */
-  private void resignIfLeaseless() {
+  private void stepDownIfLeaseLost() {
     if (!node.leaseRevoked()) {
-      leaselessTicks = 0;
-    } else if (node.leaderTransferee() == 0 && ++leaselessTicks >= LEASELESS_TICKS) {
+      ticksWithoutLease = 0;
+    } else if (node.leaderTransferee() == 0 && ++ticksWithoutLease >= MAX_TICKS_WITHOUT_LEASE) {
       node.elections().stepDown();
     }
   }

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageFile<M extends MessageLite> {
   /** The magic of the state machine's snapshot. */
-  public static final long SNAPSHOT = 0x52_55_54_50_44_53_30_31L; // RUTPDS01
+  public static final long SNAPSHOT_MAGIC = 0x52_55_54_50_44_53_30_31L; // RUTPDS01
 
   /** The magic of a member's identity file. */
-  public static final long IDENTITY = 0x52_55_54_50_44_49_30_31L; // RUTPDI01
+  public static final long IDENTITY_MAGIC = 0x52_55_54_50_44_49_30_31L; // RUTPDI01
 
   /** The magic of the state taken over from another PD. */
-  public static final long INHERITANCE = 0x52_55_54_50_44_54_30_31L; // RUTPDT01
+  public static final long TAKEOVER_MAGIC = 0x52_55_54_50_44_54_30_31L; // RUTPDT01
 
   private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
 
@@ -87,31 +87,31 @@ public final class MessageFile<M extends MessageLite> {
     }
   }
 
-  private CorruptionException corrupt(String what) {
-    return new CorruptionException("PD:etcd:ErrSnapshotCorrupt", file + " " + what);
+  private CorruptionException corrupt(String problem) {
+    return new CorruptionException("PD:etcd:ErrSnapshotCorrupt", file + " " + problem);
   }
 
   public void save(M message) {
-    Path fresh = file.resolveSibling(file.getFileName() + ".new");
+    Path replacement = file.resolveSibling(file.getFileName() + ".new");
     try {
       try (FileChannel out =
           FileChannel.open(
-              fresh,
+              replacement,
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,
               StandardOpenOption.WRITE)) {
         write(out, message);
         out.force(true);
       }
-      replaceWith(fresh);
+      replaceWith(replacement);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + file, e);
     }
   }
 
   /** Durably renames a synced file over this one. */
-  void replaceWith(Path fresh) throws IOException {
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  void replaceWith(Path replacement) throws IOException {
+    Files.move(replacement, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     Directories.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  * loop.
  *
  * <p>A write that adds data is rejected when the {@link SpaceQuota} is full. Writes that must
- * succeed even then go through {@link #exempt} or {@link #limitedAbove}.
+ * succeed even then go through {@link #exempt} or {@link #exemptUpTo}.
  */
 public final class MetaKv {
   /** How long a commit may take before its outcome counts as unknown. */
   private static final long COMMIT_TIMEOUT_MILLIS = 8_000;
 
-  /** A threshold for {@link #limitedAbove} that fits any ordinary document with a fixed key. */
-  public static final long DOCUMENT_BYTES = 64 << 10;
+  /** A threshold for {@link #exemptUpTo} that fits any ordinary document with a fixed key. */
+  public static final long MAX_DOCUMENT_BYTES = 64 << 10;
 
   private final MetaStore store;
   private final @Nullable SpaceQuota quota;
@@ -68,7 +68,7 @@ public final class MetaKv {
 
   /** Returns a view that ignores the quota, for PD's own bounded bookkeeping. */
   public MetaKv exempt() {
-    return limitedAbove(Long.MAX_VALUE);
+    return exemptUpTo(Long.MAX_VALUE);
   }
 
   /**
@@ -76,7 +76,7 @@ public final class MetaKv {
    * for the few records that must stay writable when the quota is full, but that a client could
    * make arbitrarily large.
    */
-  public MetaKv limitedAbove(long requestBytes) {
+  public MetaKv exemptUpTo(long requestBytes) {
     return new MetaKv(store, quota, requestBytes, term);
   }
 
@@ -111,17 +111,17 @@ public final class MetaKv {
 
   /** Returns the locally applied value, or null. On the leader, it is the latest. */
   public byte @Nullable [] get(String path) {
-    KeyValue pair = pair(path);
+    KeyValue pair = getEntry(path);
     return pair == null ? null : pair.getValue().toByteArray();
   }
 
   /** Returns the value as text, or null. */
-  public @Nullable String text(String path) {
-    KeyValue pair = pair(path);
+  public @Nullable String getString(String path) {
+    KeyValue pair = getEntry(path);
     return pair == null ? null : pair.getValue().toStringUtf8();
   }
 
-  public @Nullable KeyValue pair(String path) {
+  public @Nullable KeyValue getEntry(String path) {
     List<KeyValue> pairs =
         store.range(RangeRequest.newBuilder().setKey(key(path)).build()).getKvsList();
     return pairs.isEmpty() ? null : pairs.getFirst();
@@ -136,7 +136,7 @@ public final class MetaKv {
         .getKvsList();
   }
 
-  public long count(String prefix) {
+  public long countPrefix(String prefix) {
     ByteString start = key(prefix);
     RangeRequest.Builder range =
         RangeRequest.newBuilder().setKey(start).setRangeEnd(KeyRanges.prefixEnd(start));

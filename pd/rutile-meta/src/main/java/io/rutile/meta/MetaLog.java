@@ -51,14 +51,14 @@ final class MetaLog implements RaftStorage {
     this.log = log;
     this.snapshots = snapshots;
     this.confState = base.getConfState();
-    MetaRaftState state = stored();
+    MetaRaftState state = loadState();
     if (state == null) {
       hardState =
           HardState.newBuilder()
               .setTerm(base.getAppliedTerm())
               .setCommit(base.getAppliedIndex())
               .build();
-      restart(base.getAppliedIndex(), base.getAppliedTerm());
+      resetAfter(base.getAppliedIndex(), base.getAppliedTerm());
       return;
     }
     hardState = state.getHardState();
@@ -72,7 +72,7 @@ final class MetaLog implements RaftStorage {
     // the snapshot.
     if (base.getAppliedIndex() > lastIndex()
         || term(base.getAppliedIndex()) != base.getAppliedTerm()) {
-      restart(base.getAppliedIndex(), base.getAppliedTerm());
+      resetAfter(base.getAppliedIndex(), base.getAppliedTerm());
     }
     if (hardState.getCommit() < base.getAppliedIndex()) {
       hardState = hardState.toBuilder().setCommit(base.getAppliedIndex()).build();
@@ -95,7 +95,7 @@ final class MetaLog implements RaftStorage {
     }
   }
 
-  private @Nullable MetaRaftState stored() {
+  private @Nullable MetaRaftState loadState() {
     byte[] bytes = log.state(GROUP);
     try {
       return bytes == null ? null : MetaRaftState.parseFrom(bytes);
@@ -119,25 +119,25 @@ final class MetaLog implements RaftStorage {
     }
   }
 
-  private static CorruptionException corrupt(String what, @Nullable Exception cause) {
-    String message = "PD's Raft log " + what;
+  private static CorruptionException corrupt(String problem, @Nullable Exception cause) {
+    String message = "PD's Raft log " + problem;
     return cause == null
         ? new CorruptionException("PD:etcd:ErrLogCorrupt", message)
         : new CorruptionException("PD:etcd:ErrLogCorrupt", message, cause);
   }
 
-  private void restart(long index, long term) {
+  private void resetAfter(long index, long term) {
     truncatedIndex = index;
     truncatedTerm = term;
     entries.clear();
     RaftLogBatch batch = log.newBatch();
     batch.reset(GROUP, index + 1);
-    batch.putState(GROUP, state());
+    batch.putState(GROUP, encodeState());
     log.write(batch, true);
     storedIndex = index;
   }
 
-  private byte[] state() {
+  private byte[] encodeState() {
     return MetaRaftState.newBuilder()
         .setHardState(hardState)
         .setTruncatedIndex(truncatedIndex)
@@ -161,7 +161,7 @@ final class MetaLog implements RaftStorage {
     }
     if (ready.hardState() != null) {
       hardState = ready.hardState();
-      batch.putState(GROUP, state());
+      batch.putState(GROUP, encodeState());
     }
     log.write(batch, ready.mustSync());
     append(ready.entries());
@@ -177,12 +177,12 @@ final class MetaLog implements RaftStorage {
   }
 
   /** Restarts the log after a snapshot that has been durably installed. */
-  void startAfter(MetaSnapshot snapshot, @Nullable HardState hard) {
-    if (hard != null) {
-      hardState = hard;
+  void startAfter(MetaSnapshot snapshot, @Nullable HardState newHardState) {
+    if (newHardState != null) {
+      hardState = newHardState;
     }
     confState = snapshot.getConfState();
-    restart(snapshot.getAppliedIndex(), snapshot.getAppliedTerm());
+    resetAfter(snapshot.getAppliedIndex(), snapshot.getAppliedTerm());
   }
 
   /** Discards the entries up to {@code index}, which a durable snapshot must cover. */
@@ -196,13 +196,13 @@ final class MetaLog implements RaftStorage {
     truncatedTerm = term;
     RaftLogBatch batch = log.newBatch();
     batch.compact(GROUP, index + 1);
-    batch.putState(GROUP, state());
+    batch.putState(GROUP, encodeState());
     log.write(batch, false);
-    log.purge(laggard -> {});
+    log.purge(group -> {});
   }
 
-  void confState(ConfState changed) {
-    confState = changed;
+  void confState(ConfState newConfState) {
+    confState = newConfState;
   }
 
   ConfState confState() {
@@ -220,7 +220,7 @@ final class MetaLog implements RaftStorage {
     List<Entry> found = new ArrayList<>();
     long bytes = 0;
     for (long index = low; index < high; index++) {
-      Entry entry = at(index);
+      Entry entry = entryAt(index);
       bytes += entry.getSerializedSize();
       if (!found.isEmpty() && bytes > maxBytes) {
         break;
@@ -230,7 +230,7 @@ final class MetaLog implements RaftStorage {
     return found;
   }
 
-  private Entry at(long index) {
+  private Entry entryAt(long index) {
     return entries.get(Math.toIntExact(index - truncatedIndex - 1));
   }
 
@@ -249,7 +249,7 @@ final class MetaLog implements RaftStorage {
       return truncatedTerm;
     }
     checkRange(index, index);
-    return at(index).getTerm();
+    return entryAt(index).getTerm();
   }
 
   @Override

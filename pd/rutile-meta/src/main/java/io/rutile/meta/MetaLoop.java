@@ -55,12 +55,12 @@ final class MetaLoop implements AutoCloseable {
   private static final long RETAINED_LOG_DIVISOR = 5;
 
   /** The log size that forces an early snapshot, because the log is held in memory. */
-  private static final long SNAPSHOT_BYTES = Share.PD_LOG.bytes();
+  private static final long SNAPSHOT_THRESHOLD_BYTES = Share.PD_LOG.bytes();
 
   /** Bounds the appends that queue up on a slow follower. */
-  private static final long INFLIGHT_BYTES = 8 << 20;
+  private static final long MAX_INFLIGHT_BYTES = 8 << 20;
 
-  private static final int BATCH = 512;
+  private static final int MAX_TASKS_PER_ITERATION = 512;
 
   /** How often the leader checks for expired leases and learners to promote. */
   private static final int LEADER_CHECK_TICKS = 5;
@@ -74,8 +74,8 @@ final class MetaLoop implements AutoCloseable {
   private volatile LeaderLease lease;
   private final ReadBarriers barriers;
   private final PendingWrites pending;
-  private final MembershipChanges changes;
-  private final ElectionRetry elections;
+  private final MembershipChanges membership;
+  private final ElectionRetry electionRetry;
   private final LinkedBlockingQueue<MetaTask> queue = new LinkedBlockingQueue<>();
   private final List<LeadershipListener> listeners = new ArrayList<>();
   private final Set<Long> revoking = new HashSet<>();
@@ -88,7 +88,7 @@ final class MetaLoop implements AutoCloseable {
   private long claimedTerm;
 
   /** If set, the loop stops with this error after sending the current iteration's messages. */
-  private @Nullable MetaStoreException leaving;
+  private @Nullable MetaStoreException stopReason;
 
   private long bytesSinceSnapshot;
   private int ticks;
@@ -101,7 +101,7 @@ final class MetaLoop implements AutoCloseable {
     IncomingSnapshot.deleteAll(options.directory());
     MetaSnapshot stored = snapshots.load();
     boolean fresh = stored == null;
-    MetaSnapshot base = stored == null ? bootstrap.firstSnapshot() : stored;
+    MetaSnapshot base = stored == null ? bootstrap.initialSnapshot() : stored;
     if (fresh) {
       MetaLog.requireUnused(options.log());
       snapshots.save(base);
@@ -116,8 +116,8 @@ final class MetaLoop implements AutoCloseable {
     long firstId = options.random().nextLong();
     this.barriers = new ReadBarriers(node, firstId);
     this.pending = new PendingWrites(firstId);
-    this.changes = new MembershipChanges(options.memberId(), node, machine, pending);
-    this.elections = new ElectionRetry(node, options.electionTicks(), options.random());
+    this.membership = new MembershipChanges(options.memberId(), node, machine, pending);
+    this.electionRetry = new ElectionRetry(node, options.electionTicks(), options.random());
     this.voters = Set.copyOf(base.getConfState().getVotersList());
     this.thread = Thread.ofPlatform().name("pd-meta").daemon().unstarted(this::run);
   }
@@ -132,9 +132,9 @@ final class MetaLoop implements AutoCloseable {
         .electionTicks(options.electionTicks())
         .maxElectionTicks(options.electionTicks() * 5 / 4)
         .heartbeatTicks(Math.max(1, options.electionTicks() / 10))
-        .maxInflightBytes(INFLIGHT_BYTES)
+        .maxInflightBytes(MAX_INFLIGHT_BYTES)
         .applied(base.getAppliedIndex())
-        .mayOweLease(!fresh && !isAlone(base.getConfState()))
+        .mayOweLease(!fresh && !isSoleVoter(base.getConfState()))
         .build();
   }
 
@@ -145,7 +145,7 @@ final class MetaLoop implements AutoCloseable {
   void offer(MetaTask task) {
     queue.add(task);
     if (!running) {
-      drainClosed();
+      failQueuedTasks();
     }
   }
 
@@ -169,13 +169,13 @@ final class MetaLoop implements AutoCloseable {
     return voters;
   }
 
-  boolean isBlankFounder() {
+  boolean isBlankInitialMember() {
     return log.isBlank();
   }
 
   boolean isLeaseValid(long term) {
-    LeaderLease held = lease;
-    return term != 0 && held.term() == term && held.validAt(clock.monotonicNanos());
+    LeaderLease currentLease = lease;
+    return term != 0 && currentLease.term() == term && currentLease.validAt(clock.monotonicNanos());
   }
 
   private void run() {
@@ -188,7 +188,7 @@ final class MetaLoop implements AutoCloseable {
       Thread.currentThread().interrupt();
     } catch (RuntimeException | java.lang.Error e) {
       LOG.error("PD meta store failed and is shutting down", e);
-      options.fatal().accept(e);
+      options.onFatalError().accept(e);
     } finally {
       end();
     }
@@ -196,14 +196,14 @@ final class MetaLoop implements AutoCloseable {
 
   /** Prepares the loop. Call before the first {@link #runOnce}. */
   void begin() {
-    options.transport().members(machine.members());
+    options.transport().updateMembers(machine.members());
     ticker.restart();
-    if (isAlone(log.confState())) {
+    if (isSoleVoter(log.confState())) {
       node.campaign();
     }
   }
 
-  private boolean isAlone(ConfState conf) {
+  private boolean isSoleVoter(ConfState conf) {
     return conf.getVotersCount() == 1
         && conf.getVotersOutgoingCount() == 0
         && conf.getVoters(0) == options.memberId();
@@ -218,11 +218,11 @@ final class MetaLoop implements AutoCloseable {
     tickIfDue();
     barriers.sendReadIndex();
     while (running && node.hasReady()) {
-      process(null);
+      processReady(null);
     }
     barriers.release(machine.appliedIndex());
-    if (leaving != null) {
-      throw leaving;
+    if (stopReason != null) {
+      throw stopReason;
     }
   }
 
@@ -236,7 +236,7 @@ final class MetaLoop implements AutoCloseable {
     running = false;
     publish(Leadership.NONE);
     lease.revoke();
-    drainClosed();
+    failQueuedTasks();
     barriers.fail(MetaStoreException.closed());
     pending.failAll("etcdserver: server stopped");
   }
@@ -246,7 +246,7 @@ final class MetaLoop implements AutoCloseable {
   }
 
   private void drainQueue() {
-    for (int i = 1; i < BATCH; i++) {
+    for (int i = 1; i < MAX_TASKS_PER_ITERATION; i++) {
       MetaTask task = queue.poll();
       if (task == null) {
         return;
@@ -256,16 +256,16 @@ final class MetaLoop implements AutoCloseable {
   }
 
   private void tickIfDue() {
-    if (ticker.take()) {
+    if (ticker.tryTick()) {
       node.tick();
       node.resignIfUnheard();
-      elections.tick();
+      electionRetry.tick();
       barriers.tick();
-      changes.tick();
+      membership.tick();
       ticks++;
       if (ticks % LEADER_CHECK_TICKS == 0 && leadership.serving()) {
         revokeExpired();
-        changes.promote();
+        membership.promoteLearner();
       }
     }
   }
@@ -273,11 +273,11 @@ final class MetaLoop implements AutoCloseable {
   private void handle(MetaTask task) {
     switch (task) {
       case MetaTask.Step step -> node.step(step.message());
-      case MetaTask.Install install -> receive(install);
+      case MetaTask.Install install -> receiveSnapshot(install);
       case MetaTask.RewriteSnapshot() -> writeSnapshot();
       case MetaTask.Unreachable report -> node.reportUnreachable(report.memberId());
       case MetaTask.SnapshotSent sent -> node.reportSnapshot(sent.memberId(), sent.delivered());
-      case MetaTask.Leave leave -> leaving = leave.reason();
+      case MetaTask.Leave leave -> stopReason = leave.reason();
       case MetaTask.Propose propose -> propose(propose);
       case MetaTask.ChangeMember change -> changeMember(change);
       case MetaTask.Barrier barrier -> {
@@ -296,7 +296,7 @@ final class MetaLoop implements AutoCloseable {
       }
       case MetaTask.AddLeadershipListener add -> {
         listeners.add(add.listener());
-        add.listener().changed(leadership);
+        add.listener().onLeadershipChanged(leadership);
       }
       case MetaTask.Transfer transfer -> transfer(transfer.memberId());
       case MetaTask.Wake() -> {}
@@ -305,15 +305,15 @@ final class MetaLoop implements AutoCloseable {
 
   private void transfer(long memberId) {
     if (node.isLeader()) {
-      changes.transfer(memberId);
+      membership.transfer(memberId);
     } else if (memberId != 0) {
       node.transferLeader(memberId);
     }
   }
 
   private void propose(MetaTask.Propose write) {
-    boolean otherTerm = write.term() != 0 && write.term() != leadership.term();
-    if (!leadership.serving() || otherTerm) {
+    boolean wrongTerm = write.term() != 0 && write.term() != leadership.term();
+    if (!leadership.serving() || wrongTerm) {
       write.done().completeExceptionally(MetaStoreException.notLeader());
       return;
     }
@@ -328,7 +328,7 @@ final class MetaLoop implements AutoCloseable {
     try {
       node.propose(ByteString.EMPTY, data);
     } catch (ProposalDroppedException e) {
-      pending.refuse(sequence, MetaStoreException.notLeader());
+      pending.fail(sequence, MetaStoreException.notLeader());
     }
   }
 
@@ -337,10 +337,10 @@ final class MetaLoop implements AutoCloseable {
       change.done().completeExceptionally(MetaStoreException.notLeader());
       return;
     }
-    changes.change(change.record(), change.done());
+    membership.change(change.record(), change.done());
   }
 
-  private void process(@Nullable Path received) {
+  private void processReady(@Nullable Path receivedSnapshot) {
     long startNanos = clock.monotonicNanos();
     Ready ready = node.ready();
     if (!node.isLeader() || node.leaseRevoked()) {
@@ -351,12 +351,12 @@ final class MetaLoop implements AutoCloseable {
     }
     send(ready.messages());
     if (ready.snapshot() != null) {
-      install(ready, Objects.requireNonNull(received));
+      install(ready, Objects.requireNonNull(receivedSnapshot));
     }
     long writeNanos = clock.monotonicNanos();
     log.write(ready);
     if (ready.mustSync()) {
-      options.synced().accept(clock.monotonicNanos() - writeNanos);
+      options.onSync().accept(clock.monotonicNanos() - writeNanos);
     }
     send(ready.persistedMessages());
     node.onPersisted(ready.number());
@@ -369,7 +369,7 @@ final class MetaLoop implements AutoCloseable {
     if (!ready.committedEntries().isEmpty()) {
       node.advanceApplied(ready.committedEntries().getLast().getIndex());
       updateLeadership();
-      snapshotWhenDue();
+      maybeSnapshot();
     }
     progress = new RaftProgress(node.term(), node.commitIndex(), machine.appliedIndex());
   }
@@ -392,11 +392,11 @@ final class MetaLoop implements AutoCloseable {
    * Steps a snapshot message and processes the resulting Ready immediately, so that a snapshot in a
    * Ready always corresponds to this task's file.
    */
-  private void receive(MetaTask.Install task) {
+  private void receiveSnapshot(MetaTask.Install task) {
     try {
       node.step(task.message());
       while (node.hasReady()) {
-        process(task.file());
+        processReady(task.file());
       }
       task.done().complete(null);
     } finally {
@@ -404,13 +404,13 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private void install(Ready ready, Path received) {
+  private void install(Ready ready, Path receivedSnapshot) {
     MetaSnapshot snapshot =
-        snapshots.install(received, Objects.requireNonNull(ready.snapshot()).getMetadata());
+        snapshots.install(receivedSnapshot, Objects.requireNonNull(ready.snapshot()).getMetadata());
     log.startAfter(snapshot, ready.hardState());
     machine.restore(snapshot);
     voters = Set.copyOf(log.confState().getVotersList());
-    options.transport().members(machine.members());
+    options.transport().updateMembers(machine.members());
     node.advanceApplied(snapshot.getAppliedIndex());
   }
 
@@ -431,7 +431,7 @@ final class MetaLoop implements AutoCloseable {
     }
     if (claimedTerm != node.term()) {
       pending.failAll("etcdserver: leader changed");
-      claim();
+      proposeClaim();
     }
     lease.onProgress(node, clock.monotonicNanos());
     boolean serving = machine.isClaimedBy(options.memberId(), node.term());
@@ -445,7 +445,7 @@ final class MetaLoop implements AutoCloseable {
             options.electionTicks(), options.electionTimeoutNanos() / options.electionTicks()));
   }
 
-  private void claim() {
+  private void proposeClaim() {
     MetaCommand claim =
         MetaCommand.newBuilder()
             .setProposer(options.memberId())
@@ -463,15 +463,15 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private void publish(Leadership now) {
-    if (!now.equals(leadership)) {
-      if (now.serving()) {
+  private void publish(Leadership current) {
+    if (!current.equals(leadership)) {
+      if (current.serving()) {
         machine.state().leases().renewAll();
         revoking.clear();
       }
-      leadership = now;
+      leadership = current;
       for (LeadershipListener listener : listeners) {
-        listener.changed(now);
+        listener.onLeadershipChanged(current);
       }
     }
   }
@@ -490,31 +490,31 @@ final class MetaLoop implements AutoCloseable {
       throw new CorruptionException(
           "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's Raft log", e);
     }
-    machine.applied(entry.getIndex(), entry.getTerm());
+    machine.setApplied(entry.getIndex(), entry.getTerm());
     // Snapshot after a conf change or a member's first start. The commit index is not synced, and a
     // power failure must not lose the record that a member has run.
     if (entry.getEntryType() != EntryType.EntryNormal || machine.startedMembers() > started) {
       writeSnapshot();
-      leaving = isRemoved(log.confState()) ? MetaStoreException.removed() : leaving;
+      stopReason = isRemoved(log.confState()) ? MetaStoreException.removed() : stopReason;
     }
   }
 
   private void apply(MetaCommand command) {
     try {
-      answer(command, machine.apply(command));
-    } catch (MetaStoreException refusal) {
+      completeProposal(command, machine.apply(command));
+    } catch (MetaStoreException e) {
       if (command.getProposer() == options.memberId()) {
-        pending.refuse(command.getSequence(), refusal);
+        pending.fail(command.getSequence(), e);
       }
     }
     if (command.hasMember()) {
-      options.transport().members(machine.members());
+      options.transport().updateMembers(machine.members());
     }
   }
 
-  private void answer(MetaCommand command, @Nullable Object answer) {
+  private void completeProposal(MetaCommand command, @Nullable Object response) {
     if (command.getProposer() == options.memberId()) {
-      pending.complete(command.getSequence(), answer);
+      pending.complete(command.getSequence(), response);
     }
   }
 
@@ -525,16 +525,16 @@ final class MetaLoop implements AutoCloseable {
     if (!change.getContext().isEmpty()) {
       MetaCommand command = MetaCommand.parseFrom(change.getContext());
       machine.changeMember(command.getMember());
-      answer(command, null);
-      options.transport().members(machine.members());
+      completeProposal(command, null);
+      options.transport().updateMembers(machine.members());
     }
   }
 
-  private void snapshotWhenDue() {
+  private void maybeSnapshot() {
     if (machine.appliedIndex() - snapshots.index() >= options.snapshotEntries()) {
       writeSnapshot();
       log.compact(machine.appliedIndex() - options.snapshotEntries() / RETAINED_LOG_DIVISOR);
-    } else if (bytesSinceSnapshot >= SNAPSHOT_BYTES) {
+    } else if (bytesSinceSnapshot >= SNAPSHOT_THRESHOLD_BYTES) {
       long previous = snapshots.index();
       writeSnapshot();
       log.compact(previous);
@@ -553,7 +553,7 @@ final class MetaLoop implements AutoCloseable {
     for (long id : machine.state().leases().expired()) {
       if (revoking.add(id)) {
         var done = new CompletableFuture<Object>();
-        Async.whenComplete(done, (answer, failure) -> revoking.remove(id));
+        Async.whenComplete(done, (response, failure) -> revoking.remove(id));
         propose(
             new MetaTask.Propose(
                 MetaCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)),
@@ -563,7 +563,7 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private void drainClosed() {
+  private void failQueuedTasks() {
     MetaStoreException closed = MetaStoreException.closed();
     for (MetaTask task = queue.poll(); task != null; task = queue.poll()) {
       switch (task) {

@@ -66,7 +66,7 @@ final class MetaMachine {
     return appliedIndex;
   }
 
-  void applied(long index, long term) {
+  void setApplied(long index, long term) {
     appliedIndex = index;
     appliedTerm = term;
   }
@@ -138,20 +138,20 @@ final class MetaMachine {
   private void publishMembers() {
     publishedMembers = List.copyOf(members.values());
     publishedRemovals = Set.copyOf(removedMembers);
-    startedMembers = (int) members.keySet().stream().filter(this::hasRun).count();
+    startedMembers = (int) members.keySet().stream().filter(this::hasStarted).count();
   }
 
   /** Returns whether the member has published its client URLs. */
-  boolean hasRun(long id) {
+  boolean hasStarted(long id) {
     MemberRecord member = members.get(id);
     return member != null && member.getClientUrlsCount() > 0;
   }
 
   private void putMember(MemberRecord record) {
-    MemberRecord known = members.get(record.getId());
+    MemberRecord existing = members.get(record.getId());
     MemberRecord.Builder merged = record.toBuilder();
-    if (known != null && record.getPeerUrlsCount() == 0) {
-      merged.addAllPeerUrls(known.getPeerUrlsList());
+    if (existing != null && record.getPeerUrlsCount() == 0) {
+      merged.addAllPeerUrls(existing.getPeerUrlsList());
     }
     members.put(record.getId(), merged.build());
     publishMembers();
@@ -185,6 +185,6 @@ final class MetaMachine {
     appliedTerm = snapshot.getAppliedTerm();
     leaderTerm = snapshot.getLeaderTerm();
     leaderId = snapshot.getLeaderId();
-    watches.restored();
+    watches.onRestored();
   }
 }

@@ -16,8 +16,8 @@ import java.util.random.RandomGenerator;
  * @param electionTicks the election timeout
  * @param snapshotEntries the number of applied entries that triggers a snapshot and log compaction
  * @param random the source of election jitter
- * @param synced receives the duration of each synced log write, in nanoseconds
- * @param fatal receives the failure that stops the store
+ * @param onSync receives the duration of each synced log write, in nanoseconds
+ * @param onFatalError receives the failure that stops the store
  */
 public record MetaStoreOptions(
     long memberId,
@@ -29,8 +29,8 @@ public record MetaStoreOptions(
     int electionTicks,
     long snapshotEntries,
     RandomGenerator random,
-    LongConsumer synced,
-    Consumer<Throwable> fatal) {
+    LongConsumer onSync,
+    Consumer<Throwable> onFatalError) {
   /** The snapshot's file name in {@link #directory}. */
   public static final String SNAPSHOT_FILE = "snapshot";
 

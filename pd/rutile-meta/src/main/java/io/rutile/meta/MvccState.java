@@ -71,21 +71,21 @@ final class MvccState {
   /** The events that one command produced. */
   record Change(long revision, List<Event> events) {}
 
-  /** Applies the transaction, and calls {@code changed} if it wrote anything. */
-  TxnResponse txn(TxnRequest request, Consumer<Change> changed) {
+  /** Applies the transaction, and calls {@code onChange} if it wrote anything. */
+  TxnResponse txn(TxnRequest request, Consumer<Change> onChange) {
     TxnRun run = new TxnRun(this, revision + 1);
     TxnResponse response = run.execute(request);
-    boolean wrote = publish(run, changed);
+    boolean wrote = publish(run, onChange);
     run.requireCompleteResponse();
     return wrote ? response : response.toBuilder().setHeader(header(revision)).build();
   }
 
-  private boolean publish(TxnRun run, Consumer<Change> changed) {
+  private boolean publish(TxnRun run, Consumer<Change> onChange) {
     if (run.events().isEmpty()) {
       return false;
     }
     revision = run.revision();
-    changed.accept(new Change(revision, run.events()));
+    onChange.accept(new Change(revision, run.events()));
     return true;
   }
 
@@ -106,7 +106,7 @@ final class MvccState {
         .build();
   }
 
-  void revoke(long leaseId, Consumer<Change> changed) {
+  void revoke(long leaseId, Consumer<Change> onChange) {
     if (!leases.exists(leaseId)) {
       throw leaseNotFound();
     }
@@ -115,7 +115,7 @@ final class MvccState {
       run.delete(key, ByteString.EMPTY);
     }
     leases.remove(leaseId);
-    publish(run, changed);
+    publish(run, onChange);
   }
 
   static MetaStoreException leaseNotFound() {
@@ -123,32 +123,32 @@ final class MvccState {
         MetaStoreException.Kind.LEASE_NOT_FOUND, "etcdserver: requested lease not found");
   }
 
-  void compact(long at) {
-    checkReadable(at);
-    if (at == compactRevision) {
+  void compact(long atRevision) {
+    checkReadable(atRevision);
+    if (atRevision == compactRevision) {
       throw compacted();
     }
-    compactRevision = at;
-    Footprint left = Footprint.NONE;
+    compactRevision = atRevision;
+    Footprint remaining = Footprint.NONE;
     for (Map.Entry<ByteString, KeyHistory> entry : histories.entrySet()) {
-      KeyHistory kept = entry.getValue().compact(at);
-      if (kept == null) {
+      KeyHistory compactedHistory = entry.getValue().compact(atRevision);
+      if (compactedHistory == null) {
         histories.remove(entry.getKey());
-      } else if (kept != entry.getValue()) {
-        histories.put(entry.getKey(), kept);
+      } else if (compactedHistory != entry.getValue()) {
+        histories.put(entry.getKey(), compactedHistory);
       }
-      left = kept == null ? left : left.plus(kept.footprint());
+      remaining = compactedHistory == null ? remaining : remaining.plus(compactedHistory.footprint());
     }
-    footprint = left;
+    footprint = remaining;
   }
 
-  private void checkReadable(long at) {
-    if (at > revision) {
+  private void checkReadable(long atRevision) {
+    if (atRevision > revision) {
       throw new MetaStoreException(
           MetaStoreException.Kind.FUTURE_REVISION,
           "etcdserver: mvcc: required revision is a future revision");
     }
-    if (at < compactRevision) {
+    if (atRevision < compactRevision) {
       throw compacted();
     }
   }
@@ -163,27 +163,27 @@ final class MvccState {
   RangeResponse range(RangeRequest request) {
     while (true) {
       long current = revision;
-      long at = request.getRevision() > 0 ? request.getRevision() : current;
+      long atRevision = request.getRevision() > 0 ? request.getRevision() : current;
       if (request.getRevision() > 0) {
-        checkReadable(at);
+        checkReadable(atRevision);
       }
-      RangeResponse response = RangeReader.read(this, request, at, current);
-      if (at >= compactRevision) {
+      RangeResponse response = RangeReader.read(this, request, atRevision, current);
+      if (atRevision >= compactRevision) {
         return response;
       }
     }
   }
 
-  /** Returns the entry at revision {@code at}, or null. */
-  @Nullable KeyValue get(ByteString key, long at) {
+  /** Returns the entry at revision {@code atRevision}, or null. */
+  @Nullable KeyValue get(ByteString key, long atRevision) {
     KeyHistory history = histories.get(key);
-    return history == null ? null : history.at(at);
+    return history == null ? null : history.at(atRevision);
   }
 
-  /** Visits the range's entries at revision {@code at}, in key order. */
-  void forEach(ByteString key, ByteString rangeEnd, long at, Consumer<KeyValue> consumer) {
+  /** Visits the range's entries at revision {@code atRevision}, in key order. */
+  void forEach(ByteString key, ByteString rangeEnd, long atRevision, Consumer<KeyValue> consumer) {
     for (KeyHistory history : historiesIn(key, rangeEnd)) {
-      KeyValue pair = history.at(at);
+      KeyValue pair = history.at(atRevision);
       if (pair != null) {
         consumer.accept(pair);
       }
@@ -251,16 +251,16 @@ final class MvccState {
     versions.sort(Comparator.comparingLong(KeyValue::getModRevision));
     int next = 0;
     while (next < versions.size()) {
-      long at = versions.get(next).getModRevision();
+      long atRevision = versions.get(next).getModRevision();
       List<Event> events = new ArrayList<>();
-      while (next < versions.size() && versions.get(next).getModRevision() == at) {
+      while (next < versions.size() && versions.get(next).getModRevision() == atRevision) {
         KeyValue version = versions.get(next++);
-        events.add(event(version, spec.previousValues() ? get(version.getKey(), at - 1) : null));
+        events.add(event(version, spec.previousValues() ? get(version.getKey(), atRevision - 1) : null));
       }
-      if (spec.previousValues() && at < compactRevision) {
+      if (spec.previousValues() && atRevision < compactRevision) {
         return false;
       }
-      if (!receiver.test(new Change(at, events))) {
+      if (!receiver.test(new Change(atRevision, events))) {
         break;
       }
     }

@@ -8,7 +8,7 @@ import java.util.List;
 /** Carries Raft messages to other members. Called by the store's thread; never blocks. */
 public interface PeerTransport extends AutoCloseable {
   /** Updates the members' addresses. Called whenever they change. */
-  void members(List<MemberRecord> members);
+  void updateMembers(List<MemberRecord> members);
 
   /** Sends messages. They may be lost. */
   void send(List<Message> messages);
@@ -23,7 +23,7 @@ public interface PeerTransport extends AutoCloseable {
   PeerTransport NONE =
       new PeerTransport() {
         @Override
-        public void members(List<MemberRecord> members) {}
+        public void updateMembers(List<MemberRecord> members) {}
 
         @Override
         public void send(List<Message> messages) {}

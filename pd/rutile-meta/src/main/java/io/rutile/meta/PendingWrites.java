@@ -31,17 +31,17 @@ final class PendingWrites {
     return lastSequence;
   }
 
-  void complete(long sequence, @Nullable Object answer) {
+  void complete(long sequence, @Nullable Object response) {
     CompletableFuture<Object> done = waiting.remove(sequence);
     if (done != null) {
-      done.complete(answer == null ? Boolean.TRUE : answer);
+      done.complete(response == null ? Boolean.TRUE : response);
     }
   }
 
-  void refuse(long sequence, MetaStoreException refusal) {
+  void fail(long sequence, MetaStoreException error) {
     CompletableFuture<Object> done = waiting.remove(sequence);
     if (done != null) {
-      done.completeExceptionally(refusal);
+      done.completeExceptionally(error);
     }
   }
 

@@ -69,8 +69,8 @@ public final class RaftMetaStore implements MetaStore {
   }
 
   /** Returns whether this is an initial member whose log has never held an entry. Any thread. */
-  public boolean isBlankFounder() {
-    return loop.isBlankFounder();
+  public boolean isBlankInitialMember() {
+    return loop.isBlankInitialMember();
   }
 
   /** Stops an initial member that started empty, but is known to have run before. Any thread. */
@@ -97,17 +97,17 @@ public final class RaftMetaStore implements MetaStore {
     return loop.progress();
   }
 
-  private <T> CompletionStage<T> propose(MetaCommand.Builder command, Class<T> answer) {
-    return propose(command, 0, answer);
+  private <T> CompletionStage<T> propose(MetaCommand.Builder command, Class<T> responseType) {
+    return propose(command, 0, responseType);
   }
 
-  private <T> CompletionStage<T> propose(MetaCommand.Builder command, long term, Class<T> answer) {
+  private <T> CompletionStage<T> propose(MetaCommand.Builder command, long term, Class<T> responseType) {
     CompletableFuture<Object> done = new CompletableFuture<>();
     loop.offer(new MetaTask.Propose(command, term, done));
-    return done.thenApply(answer::cast);
+    return done.thenApply(responseType::cast);
   }
 
-  private CompletionStage<Void> proposeOnly(MetaCommand.Builder command) {
+  private CompletionStage<Void> proposeVoid(MetaCommand.Builder command) {
     CompletableFuture<Object> done = new CompletableFuture<>();
     loop.offer(new MetaTask.Propose(command, 0, done));
     return done.thenAccept(ignored -> {});
@@ -129,8 +129,8 @@ public final class RaftMetaStore implements MetaStore {
   /** Returns an upper bound on the transaction's footprint, both while pending and once applied. */
   public Footprint growth(TxnRequest request) {
     Footprint puts = Footprint.growth(loop.machine().state(), request);
-    long rest = Math.max(0, request.getSerializedSize() - puts.totalBytes());
-    return puts.plus(new Footprint(rest, 0, 0, 0, 0));
+    long otherBytes = Math.max(0, request.getSerializedSize() - puts.totalBytes());
+    return puts.plus(new Footprint(otherBytes, 0, 0, 0, 0));
   }
 
   /** Returns the growth of the transactions that are waiting to be applied. */
@@ -157,7 +157,7 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Void> revokeLease(long leaseId) {
-    return proposeOnly(
+    return proposeVoid(
         MetaCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(leaseId)));
   }
 
@@ -175,7 +175,7 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Void> compact(CompactionRequest request) {
-    return proposeOnly(MetaCommand.newBuilder().setCompaction(request));
+    return proposeVoid(MetaCommand.newBuilder().setCompaction(request));
   }
 
   @Override
@@ -188,9 +188,9 @@ public final class RaftMetaStore implements MetaStore {
     return loop.machine().watches().deliveredRevision();
   }
 
-  /** See {@link WatchRegistry#passedRevision}. */
-  long passedRevision() {
-    return loop.machine().watches().passedRevision();
+  /** See {@link WatchRegistry#watchSafeRevision}. */
+  long watchSafeRevision() {
+    return loop.machine().watches().watchSafeRevision();
   }
 
   /** Returns the footprint of the keys, their history and the leases. */
@@ -230,7 +230,7 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Void> updateMember(MemberRecord record) {
-    return proposeOnly(MetaCommand.newBuilder().setMember(record));
+    return proposeVoid(MetaCommand.newBuilder().setMember(record));
   }
 
   @Override

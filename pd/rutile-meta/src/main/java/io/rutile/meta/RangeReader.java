@@ -14,19 +14,19 @@ final class RangeReader {
   private RangeReader() {}
 
   /**
-   * @param at the revision to read at
-   * @param header the revision to report in the response header
+   * @param readRevision the revision to read at
+   * @param headerRevision the revision to report in the response header
    */
-  static RangeResponse read(MvccState state, RangeRequest request, long at, long header) {
-    RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(MvccState.header(header));
+  static RangeResponse read(MvccState state, RangeRequest request, long readRevision, long headerRevision) {
+    RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(MvccState.header(headerRevision));
     List<KeyValue> pairs = new ArrayList<>();
-    state.forEach(request.getKey(), request.getRangeEnd(), at, pairs::add);
+    state.forEach(request.getKey(), request.getRangeEnd(), readRevision, pairs::add);
     response.setCount(pairs.size());
     if (request.getCountOnly()) {
       return response.build();
     }
-    pairs.removeIf(pair -> !passes(request, pair));
-    order(request, pairs);
+    pairs.removeIf(pair -> !matchesFilters(request, pair));
+    sort(request, pairs);
     int limit =
         request.getLimit() > 0 ? (int) Math.min(request.getLimit(), pairs.size()) : pairs.size();
     response.setMore(limit < pairs.size());
@@ -36,19 +36,19 @@ final class RangeReader {
     return response.build();
   }
 
-  private static boolean passes(RangeRequest request, KeyValue pair) {
-    return within(pair.getModRevision(), request.getMinModRevision(), request.getMaxModRevision())
-        && within(
+  private static boolean matchesFilters(RangeRequest request, KeyValue pair) {
+    return isWithin(pair.getModRevision(), request.getMinModRevision(), request.getMaxModRevision())
+        && isWithin(
             pair.getCreateRevision(),
             request.getMinCreateRevision(),
             request.getMaxCreateRevision());
   }
 
-  private static boolean within(long revision, long min, long max) {
+  private static boolean isWithin(long revision, long min, long max) {
     return (min == 0 || revision >= min) && (max == 0 || revision <= max);
   }
 
-  private static void order(RangeRequest request, List<KeyValue> pairs) {
+  private static void sort(RangeRequest request, List<KeyValue> pairs) {
     SortTarget target = request.getSortTarget();
     boolean descending = request.getSortOrder() == SortOrder.DESCEND;
     if (target == SortTarget.KEY && !descending) {

@@ -16,7 +16,7 @@ import java.util.Set;
  */
 final class SnapshotCheck {
   /** The longest TTL that the etcd API grants. */
-  private static final long TTL_SECONDS_MAX = 9_000_000_000L;
+  private static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
   private SnapshotCheck() {}
 
@@ -25,7 +25,7 @@ final class SnapshotCheck {
    *
    * @throws CorruptionException if it is invalid
    */
-  static MetaSnapshot checked(MetaSnapshot snapshot) {
+  static MetaSnapshot validate(MetaSnapshot snapshot) {
     long revision = snapshot.getRevision();
     require(revision >= MvccState.FIRST_REVISION, "has no revision");
     long compacted = snapshot.getCompactRevision();
@@ -39,39 +39,39 @@ final class SnapshotCheck {
     for (LeaseRecord lease : snapshot.getLeasesList()) {
       require(leases.add(lease.getId()), "has a duplicate lease");
       long ttl = lease.getTtlSeconds();
-      require(ttl >= 0 && ttl <= TTL_SECONDS_MAX, "has a lease with an invalid TTL");
+      require(ttl >= 0 && ttl <= MAX_TTL_SECONDS, "has a lease with an invalid TTL");
     }
     Set<Long> members = new HashSet<>();
     for (MemberRecord member : snapshot.getMembersList()) {
       require(
           member.getId() != 0 && members.add(member.getId()), "has a duplicate or unnamed member");
     }
-    long before = 0;
+    long previous = 0;
     for (long removed : snapshot.getRemovedMembersList()) {
-      boolean follows = before == 0 || removed > before;
-      require(removed != 0 && follows, "has removed members out of order");
+      boolean ascending = previous == 0 || removed > previous;
+      require(removed != 0 && ascending, "has removed members out of order");
       require(!members.contains(removed), "has a member that was removed");
-      before = removed;
+      previous = removed;
     }
     return snapshot;
   }
 
   private static void checkVersions(HistoryRecord history, long revision) {
     require(history.getVersionsCount() > 0, "has a key without versions");
-    long before = 0;
+    long previous = 0;
     for (KeyValue version : history.getVersionsList()) {
       require(
           version.getKey().equals(history.getKey()), "has a version stored under the wrong key");
-      long at = version.getModRevision();
-      require(at > before && at <= revision, "has versions out of order");
-      before = at;
+      long modRevision = version.getModRevision();
+      require(modRevision > previous && modRevision <= revision, "has versions out of order");
+      previous = modRevision;
     }
   }
 
-  private static void require(boolean holds, String otherwise) {
-    if (!holds) {
+  private static void require(boolean condition, String problem) {
+    if (!condition) {
       throw new CorruptionException(
-          "PD:etcd:ErrSnapshotCorrupt", "a snapshot of PD's state " + otherwise);
+          "PD:etcd:ErrSnapshotCorrupt", "a snapshot of PD's state " + problem);
     }
   }
 }

@@ -13,7 +13,7 @@ import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.io.IOException;
 
 /**
- * Parses a snapshot one version at a time, converting each to its {@linkplain KeyHistory#packed
+ * Parses a snapshot one version at a time, converting each to its {@linkplain KeyHistory#withChunkedBytes
  * packed} form. With the generated parser, large values could take twice their size until all were
  * read.
  */
@@ -23,23 +23,23 @@ final class SnapshotParser extends AbstractParser<MetaSnapshot> {
       throws InvalidProtocolBufferException {
     MetaSnapshot.Builder snapshot = MetaSnapshot.newBuilder();
     try {
-      ByteString rest =
+      ByteString otherFields =
           readEach(
-              in, MetaSnapshot.HISTORIES_FIELD_NUMBER, () -> snapshot.addHistories(history(in)));
-      return snapshot.mergeFrom(rest).build();
+              in, MetaSnapshot.HISTORIES_FIELD_NUMBER, () -> snapshot.addHistories(readHistory(in)));
+      return snapshot.mergeFrom(otherFields).build();
     } catch (IOException e) {
       throw new InvalidProtocolBufferException(e);
     }
   }
 
-  private static HistoryRecord history(CodedInputStream in) throws IOException {
+  private static HistoryRecord readHistory(CodedInputStream in) throws IOException {
     HistoryRecord.Builder history = HistoryRecord.newBuilder();
-    ByteString rest =
+    ByteString otherFields =
         readEach(
             in,
             HistoryRecord.VERSIONS_FIELD_NUMBER,
-            () -> history.addVersions(KeyHistory.packed(KeyValue.parseFrom(in))));
-    history.mergeFrom(rest);
+            () -> history.addVersions(KeyHistory.withChunkedBytes(KeyValue.parseFrom(in))));
+    history.mergeFrom(otherFields);
     for (int i = 0;
         i < history.getVersionsCount();
         i++) { // Share one copy of the key among all versions.
@@ -62,20 +62,20 @@ final class SnapshotParser extends AbstractParser<MetaSnapshot> {
   /** Calls the reader for each element of a repeated field, and returns the other fields. */
   private static ByteString readEach(CodedInputStream in, int field, ElementReader reader)
       throws IOException {
-    UnknownFieldSet.Builder rest = UnknownFieldSet.newBuilder();
+    UnknownFieldSet.Builder otherFields = UnknownFieldSet.newBuilder();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (WireFormat.getTagFieldNumber(tag) == field
           && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-        int outer = in.pushLimit(in.readRawVarint32());
+        int oldLimit = in.pushLimit(in.readRawVarint32());
         reader.read();
         if (in.getBytesUntilLimit() != 0) {
           throw new InvalidProtocolBufferException("field " + field + " is truncated");
         }
-        in.popLimit(outer);
-      } else if (!rest.mergeFieldFrom(tag, in)) {
+        in.popLimit(oldLimit);
+      } else if (!otherFields.mergeFieldFrom(tag, in)) {
         throw new InvalidProtocolBufferException("unexpected end-group tag");
       }
     }
-    return rest.build().toByteString();
+    return otherFields.build().toByteString();
   }
 }

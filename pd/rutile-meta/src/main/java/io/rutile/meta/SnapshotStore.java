@@ -35,14 +35,14 @@ final class SnapshotStore {
   }
 
   static MessageFile<MetaSnapshot> fileAt(Path path) {
-    return new MessageFile<>(path, MessageFile.SNAPSHOT, new SnapshotParser());
+    return new MessageFile<>(path, MessageFile.SNAPSHOT_MAGIC, new SnapshotParser());
   }
 
   /** Returns null if there is no snapshot yet. */
   @Nullable MetaSnapshot load() {
     MetaSnapshot stored = file.load();
     if (stored != null) {
-      saved = metadata(SnapshotCheck.checked(stored));
+      saved = metadata(SnapshotCheck.validate(stored));
     }
     return stored;
   }
@@ -53,9 +53,9 @@ final class SnapshotStore {
   }
 
   /** Loads a received file, and replaces this member's file with it only if it is valid. */
-  MetaSnapshot install(Path received, SnapshotMetadata announced) {
-    MetaSnapshot snapshot = SnapshotCheck.checked(Objects.requireNonNull(fileAt(received).load()));
-    if (!metadata(snapshot).equals(announced)) {
+  MetaSnapshot install(Path received, SnapshotMetadata expected) {
+    MetaSnapshot snapshot = SnapshotCheck.validate(Objects.requireNonNull(fileAt(received).load()));
+    if (!metadata(snapshot).equals(expected)) {
       throw new CorruptionException(
           "PD:etcd:ErrSnapshotCorrupt",
           received + " is not the snapshot that the leader announced");
@@ -65,7 +65,7 @@ final class SnapshotStore {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + path, e);
     }
-    saved = announced;
+    saved = expected;
     return snapshot;
   }
 
@@ -96,9 +96,9 @@ final class SnapshotStore {
    * Opens the file for a snapshot returned by {@link #describe}. Returns null if the file has been
    * replaced since, or cannot be read.
    */
-  @Nullable InputStream open(Snapshot described, Runnable rewrite) {
+  @Nullable InputStream open(Snapshot snapshot, Runnable rewrite) {
     try {
-      return described.getMetadata().equals(saved) ? Files.newInputStream(path) : null;
+      return snapshot.getMetadata().equals(saved) ? Files.newInputStream(path) : null;
     } catch (IOException e) {
       LOG.warn("failed to open the PD snapshot; rewriting it", e);
       rewrite.run();

@@ -37,21 +37,21 @@ public final class SpaceQuota {
   /** etcd's clients match on exactly this text. */
   public static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
 
-  private static final String REMEDY =
+  private static final String HINT =
       "delete keys, or raise RUTILE_HEAP (and quota-backend-bytes, if set) on every PD member";
 
   /**
    * The limit on pending writes. It is a fraction of the request memory, because a write is copied
    * several times on its way through the log.
    */
-  private static final long PENDING_BYTES_MAX = Share.REQUESTS.bytes() / 8;
+  private static final long MAX_PENDING_BYTES = Share.REQUESTS.bytes() / 8;
 
   private static final long DELIVERY_WAIT_MILLIS = 1_000;
 
   private final RaftMetaStore store;
   private final long dataLimit;
   private final long heapLimit;
-  private final long reserve;
+  private final long reserveBytes;
 
   /** Held from a check to its proposal, so that each check counts the writes admitted before it. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -70,7 +70,7 @@ public final class SpaceQuota {
     this.store = store;
     this.dataLimit = quotaBytes == 0 ? heapLimit : Math.min(quotaBytes, heapLimit);
     this.heapLimit = heapLimit;
-    this.reserve = heapLimit / 32;
+    this.reserveBytes = heapLimit / 32;
   }
 
   public long limitBytes() {
@@ -117,7 +117,7 @@ public final class SpaceQuota {
   CompletionStage<TxnResponse> exemptTxn(TxnRequest request, long term) {
     if (hasTooMuchHistory() && lock.tryLock()) {
       try {
-        trimHistory(store::passedRevision);
+        trimHistory(store::watchSafeRevision);
       } finally {
         lock.unlock();
       }
@@ -129,15 +129,15 @@ public final class SpaceQuota {
     lock.lock();
     try {
       if (hasTooMuchHistory()) {
-        trimHistory(awaitDelivery() ? store::passedRevision : store::revision);
+        trimHistory(awaitDelivery() ? store::watchSafeRevision : store::revision);
       }
       Footprint pending = store.pending();
-      if (pending.totalBytes() > PENDING_BYTES_MAX) {
+      if (pending.totalBytes() > MAX_PENDING_BYTES) {
         throw new MetaStoreException(Kind.TOO_MANY_REQUESTS, "etcdserver: too many requests");
       }
       Footprint write = growth.get();
       if (!fits(write, store.footprint().plus(pending).plus(write))) {
-        throw refusal();
+        throw noSpaceError();
       }
       return propose.get();
     } finally {
@@ -171,37 +171,37 @@ public final class SpaceQuota {
    * Creates the error for a full quota. Also logs how to fix it, once per compaction, because etcd
    * clients do not receive that hint.
    */
-  private MetaStoreException refusal() {
+  private MetaStoreException noSpaceError() {
     if (warnedAtCompaction != store.compactRevision()) {
       warnedAtCompaction = store.compactRevision();
       LOG.atWarn()
           .addKeyValue("used_bytes", usedBytes())
           .addKeyValue("quota_bytes", dataLimit)
-          .log("rejected a write because PD's space quota is full; {}", REMEDY);
+          .log("rejected a write because PD's space quota is full; {}", HINT);
     }
-    return new MetaStoreException(Kind.NO_SPACE, NO_SPACE + "; " + REMEDY);
+    return new MetaStoreException(Kind.NO_SPACE, NO_SPACE + "; " + HINT);
   }
 
   private boolean fits(Footprint write, Footprint after) {
     // A small request can rewrite large values, and the old ones stay until it has been applied.
-    if (write.totalBytes() > PENDING_BYTES_MAX
+    if (write.totalBytes() > MAX_PENDING_BYTES
         && after.retainedBytes() - write.liveBytes() + write.totalBytes() > heapLimit) {
       return false;
     }
     return write.liveBytes() == 0
         || (after.retainedBytes() <= heapLimit && after.dataBytes() <= dataLimit)
-        || (write.liveBytes() == write.essentialBytes() && after.essentialBytes() <= reserve);
+        || (write.liveBytes() == write.essentialBytes() && after.essentialBytes() <= reserveBytes);
   }
 
   private boolean hasTooMuchHistory() {
     Footprint stored = store.footprint();
-    return stored.historyBytes() > Math.max(heapLimit - stored.retainedBytes(), reserve);
+    return stored.historyBytes() > Math.max(heapLimit - stored.retainedBytes(), reserveBytes);
   }
 
   private void trimHistory(LongSupplier maxRevision) {
     while (hasTooMuchHistory() && store.compactRevision() < maxRevision.getAsLong()) {
-      long half = Math.ceilDiv(store.compactRevision() + store.revision(), 2);
-      compact(Math.min(half, maxRevision.getAsLong()));
+      long midpoint = Math.ceilDiv(store.compactRevision() + store.revision(), 2);
+      compact(Math.min(midpoint, maxRevision.getAsLong()));
     }
   }
 

@@ -34,7 +34,7 @@ final class TxnRun {
   private final MvccState state;
   private final long revision;
   private final List<Event> events = new ArrayList<>();
-  private final Map<TxnRequest, Boolean> decisions = new IdentityHashMap<>();
+  private final Map<TxnRequest, Boolean> comparisonResults = new IdentityHashMap<>();
   private long readBytes;
   private boolean readsSkipped;
 
@@ -64,38 +64,38 @@ final class TxnRun {
   }
 
   TxnResponse execute(TxnRequest request) {
-    decide(request);
+    evaluateComparisons(request);
     check(request);
     return run(request);
   }
 
-  private void decide(TxnRequest request) {
-    boolean succeeded = request.getCompareList().stream().allMatch(this::holds);
-    decisions.put(request, succeeded);
-    for (RequestOp op : chosen(request)) {
+  private void evaluateComparisons(TxnRequest request) {
+    boolean succeeded = request.getCompareList().stream().allMatch(this::matches);
+    comparisonResults.put(request, succeeded);
+    for (RequestOp op : chosenBranch(request)) {
       if (op.hasRequestTxn()) {
-        decide(op.getRequestTxn());
+        evaluateComparisons(op.getRequestTxn());
       }
     }
   }
 
-  private List<RequestOp> chosen(TxnRequest request) {
-    return Boolean.TRUE.equals(decisions.get(request))
+  private List<RequestOp> chosenBranch(TxnRequest request) {
+    return Boolean.TRUE.equals(comparisonResults.get(request))
         ? request.getSuccessList()
         : request.getFailureList();
   }
 
-  private boolean holds(Compare compare) {
+  private boolean matches(Compare compare) {
     List<KeyValue> pairs = new ArrayList<>();
     state.forEach(compare.getKey(), compare.getRangeEnd(), revision - 1, pairs::add);
     if (pairs.isEmpty()) {
       return compare.getTarget() != Compare.CompareTarget.VALUE
-          && holds(compare, KeyValue.getDefaultInstance());
+          && matches(compare, KeyValue.getDefaultInstance());
     }
-    return pairs.stream().allMatch(pair -> holds(compare, pair));
+    return pairs.stream().allMatch(pair -> matches(compare, pair));
   }
 
-  private static boolean holds(Compare compare, KeyValue pair) {
+  private static boolean matches(Compare compare, KeyValue pair) {
     int order =
         switch (compare.getTarget()) {
           case VERSION -> Long.compare(pair.getVersion(), compare.getVersion());
@@ -119,7 +119,7 @@ final class TxnRun {
   }
 
   private void check(TxnRequest request) {
-    for (RequestOp op : chosen(request)) {
+    for (RequestOp op : chosenBranch(request)) {
       switch (op.getRequestCase()) {
         case REQUEST_PUT -> checkPut(op.getRequestPut());
         case REQUEST_TXN -> check(op.getRequestTxn());
@@ -150,8 +150,8 @@ final class TxnRun {
     TxnResponse.Builder response =
         TxnResponse.newBuilder()
             .setHeader(MvccState.header(revision))
-            .setSucceeded(Boolean.TRUE.equals(decisions.get(request)));
-    for (RequestOp op : chosen(request)) {
+            .setSucceeded(Boolean.TRUE.equals(comparisonResults.get(request)));
+    for (RequestOp op : chosenBranch(request)) {
       response.addResponses(run(op));
     }
     return response.build();
@@ -177,20 +177,20 @@ final class TxnRun {
    * response.
    */
   private RangeResponse read(RangeRequest range) {
-    long at = range.getRevision() > 0 ? range.getRevision() : revision;
+    long readRevision = range.getRevision() > 0 ? range.getRevision() : revision;
     if (readBytes > READ_BUDGET_BYTES) {
       readsSkipped = true;
       return RangeResponse.getDefaultInstance();
     }
-    RangeResponse response = RangeReader.read(state, range, at, revision);
+    RangeResponse response = RangeReader.read(state, range, readRevision, revision);
     readBytes +=
         response.getSerializedSize()
-            + (long) response.getKvsCount() * (KeyHistory.KEY_BYTES + KeyHistory.VERSION_BYTES);
+            + (long) response.getKvsCount() * (KeyHistory.KEY_OVERHEAD_BYTES + KeyHistory.VERSION_OVERHEAD_BYTES);
     return response;
   }
 
   /** Returns the version that a put creates. */
-  static KeyValue version(PutRequest put, @Nullable KeyValue old, long revision) {
+  static KeyValue newVersion(PutRequest put, @Nullable KeyValue old, long revision) {
     return KeyValue.newBuilder()
         .setKey(put.getKey())
         .setValue(put.getIgnoreValue() && old != null ? old.getValue() : put.getValue())
@@ -203,7 +203,7 @@ final class TxnRun {
 
   private PutResponse put(PutRequest put) {
     @Nullable KeyValue old = state.get(put.getKey(), revision);
-    KeyValue pair = state.withStoredKey(KeyHistory.packed(version(put, old, revision)));
+    KeyValue pair = state.withStoredKey(KeyHistory.withChunkedBytes(newVersion(put, old, revision)));
     state.append(pair);
     if (pair.getLease() != 0) {
       state.leases().attach(pair.getKey(), pair.getLease());
@@ -219,13 +219,13 @@ final class TxnRun {
   }
 
   private DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-    List<KeyValue> doomed = delete(request.getKey(), request.getRangeEnd());
+    List<KeyValue> deleted = delete(request.getKey(), request.getRangeEnd());
     DeleteRangeResponse.Builder response =
         DeleteRangeResponse.newBuilder()
             .setHeader(MvccState.header(revision))
-            .setDeleted(doomed.size());
+            .setDeleted(deleted.size());
     if (request.getPrevKv()) {
-      response.addAllPrevKvs(doomed);
+      response.addAllPrevKvs(deleted);
     }
     return response.build();
   }

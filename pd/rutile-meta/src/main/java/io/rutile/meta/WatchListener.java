@@ -9,8 +9,8 @@ import java.util.List;
  */
 public interface WatchListener {
   /** Returns false if the watch has ended and needs no more events. */
-  boolean events(long revision, List<Event> events);
+  boolean onEvents(long revision, List<Event> events);
 
   /** Called when the watch has ended because it needs a revision that has been compacted. */
-  void compacted(long compactRevision);
+  void onCompacted(long compactRevision);
 }

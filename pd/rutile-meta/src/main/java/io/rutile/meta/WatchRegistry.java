@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
  * <p>History is the last resort: a replay scans the watch's whole range, and a full store keeps
  * very little of it. A full backlog therefore first omits large events and keeps only their keys,
  * which affects just the watches on those keys. It is dropped if it still grows to twice its limit.
- * {@link SpaceQuota} does not compact beyond {@link #passedRevision} unless delivery is late.
+ * {@link SpaceQuota} does not compact beyond {@link #watchSafeRevision} unless delivery is late.
  *
  * <p>Guarded by {@code this}. Listeners are called without the lock.
  */
 final class WatchRegistry {
-  static final long BACKLOG_BYTES_MAX = Share.PD_WATCH_EVENTS.bytes() / 4;
+  static final long MAX_BACKLOG_BYTES = Share.PD_WATCH_EVENTS.bytes() / 4;
 
   /** The heap overhead of an event, in addition to its serialized size. */
-  private static final int EVENT_BYTES = 128;
+  private static final int EVENT_OVERHEAD_BYTES = 128;
 
   private static final int LARGE_EVENT_BYTES = 4 << 10;
 
@@ -57,7 +57,7 @@ final class WatchRegistry {
               : change.events().getFirst().getKv().getKey();
       ByteString maxKey = minKey;
       for (Event event : change.events()) {
-        bytes += EVENT_BYTES + event.getSerializedSize();
+        bytes += EVENT_OVERHEAD_BYTES + event.getSerializedSize();
         ByteString key = event.getKv().getKey();
         if (KeyRanges.ORDER.compare(key, maxKey) > 0) {
           maxKey = key;
@@ -66,7 +66,7 @@ final class WatchRegistry {
         }
       }
       for (ByteString key : omittedKeys) {
-        bytes += EVENT_BYTES + key.size();
+        bytes += EVENT_OVERHEAD_BYTES + key.size();
       }
       return new Entry(change, omittedKeys, bytes, minKey, maxKey);
     }
@@ -89,7 +89,7 @@ final class WatchRegistry {
   private final Executor delivery;
   private final Set<Watch> watches = new LinkedHashSet<>();
 
-  /** Consecutive changes up to {@link #published}. */
+  /** Consecutive changes up to {@link #publishedRevision}. */
   private List<Entry> backlog = new ArrayList<>();
 
   private long backlogBytes;
@@ -100,8 +100,8 @@ final class WatchRegistry {
    */
   private long largestEntryBytes;
 
-  private long published;
-  private long delivered;
+  private long publishedRevision;
+  private long deliveredRevision;
   private @Nullable CompletableFuture<Long> progress;
   private boolean scheduled;
   private boolean stopped;
@@ -125,7 +125,7 @@ final class WatchRegistry {
   WatchRegistry(MvccState state, Executor delivery) {
     this.state = state;
     this.delivery = delivery;
-    this.published = state.revision();
+    this.publishedRevision = state.revision();
   }
 
   synchronized WatchHandle add(WatchSpec spec, WatchListener listener) {
@@ -137,16 +137,16 @@ final class WatchRegistry {
 
   /** Called by the store's thread for every revision. */
   synchronized void publish(Change change) {
-    published = change.revision();
+    publishedRevision = change.revision();
     if (watches.isEmpty()) {
       dropBacklog();
       return;
     }
     Entry entry =
-        backlogBytes > BACKLOG_BYTES_MAX
+        backlogBytes > MAX_BACKLOG_BYTES
             ? Entry.withoutLargeEvents(change)
             : Entry.of(change, List.of());
-    if (backlogBytes + Math.min(0, entry.bytes - largestEntryBytes) > 2 * BACKLOG_BYTES_MAX) {
+    if (backlogBytes + Math.min(0, entry.bytes - largestEntryBytes) > 2 * MAX_BACKLOG_BYTES) {
       dropBacklog();
     }
     backlog.add(entry);
@@ -156,13 +156,13 @@ final class WatchRegistry {
   }
 
   /** Returns the revision up to which the watches no longer need the history. Does not wait. */
-  synchronized long passedRevision() {
-    return watches.isEmpty() ? published : delivered;
+  synchronized long watchSafeRevision() {
+    return watches.isEmpty() ? publishedRevision : deliveredRevision;
   }
 
   /** Called by the store's thread after a snapshot has replaced the state. */
-  synchronized void restored() {
-    published = state.revision();
+  synchronized void onRestored() {
+    publishedRevision = state.revision();
     dropBacklog();
     if (!watches.isEmpty()) {
       schedule();
@@ -207,25 +207,25 @@ final class WatchRegistry {
   private void deliverRound() {
     List<Watch> receivers;
     List<Entry> entries;
-    long newest;
-    CompletableFuture<Long> waiting;
+    long latestRevision;
+    CompletableFuture<Long> progressRequest;
     synchronized (this) {
       scheduled = false;
       receivers = List.copyOf(watches);
       entries = backlog;
       dropBacklog();
-      newest = published;
-      waiting = progress;
+      latestRevision = publishedRevision;
+      progressRequest = progress;
       progress = null;
     }
     for (Watch watch : receivers) {
-      watch.advance(entries, newest);
+      watch.advance(entries, latestRevision);
     }
     synchronized (this) {
-      delivered = newest;
+      deliveredRevision = latestRevision;
     }
-    if (waiting != null) {
-      waiting.complete(newest);
+    if (progressRequest != null) {
+      progressRequest.complete(latestRevision);
     }
   }
 
@@ -245,21 +245,21 @@ final class WatchRegistry {
       this.startsCompacted = spec.startRevision() > 0 && nextRevision < state.compactRevision();
     }
 
-    void advance(List<Entry> entries, long newest) {
-      if (closed || nextRevision > newest) {
+    void advance(List<Entry> entries, long latestRevision) {
+      if (closed || nextRevision > latestRevision) {
         return;
       }
       if (!startsCompacted) {
         deliverBacklog(entries);
       }
-      if (closed || nextRevision > newest) {
+      if (closed || nextRevision > latestRevision) {
         return;
       }
-      if (!state.replay(spec, nextRevision, newest, this::deliver)) {
+      if (!state.replay(spec, nextRevision, latestRevision, this::deliver)) {
         close();
-        listener.compacted(state.compactRevision());
+        listener.onCompacted(state.compactRevision());
       }
-      nextRevision = newest + 1;
+      nextRevision = latestRevision + 1;
     }
 
     /**
@@ -306,7 +306,7 @@ final class WatchRegistry {
           matching.add(strip ? MvccState.event(event.getKv(), null) : event);
         }
       }
-      if (!matching.isEmpty() && !listener.events(change.revision(), matching)) {
+      if (!matching.isEmpty() && !listener.onEvents(change.revision(), matching)) {
         close();
       }
       return !closed;

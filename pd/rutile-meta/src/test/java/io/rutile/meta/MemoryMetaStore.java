@@ -40,7 +40,7 @@ public final class MemoryMetaStore implements MetaStore {
   public long lead() {
     leadership = new Leadership(MEMBER, leadership.term() + 1, true);
     state.leases().renewAll();
-    listeners.forEach(listener -> listener.changed(leadership));
+    listeners.forEach(listener -> listener.onLeadershipChanged(leadership));
     return leadership.term();
   }
 
@@ -139,7 +139,7 @@ public final class MemoryMetaStore implements MetaStore {
   @Override
   public void onLeadershipChange(LeadershipListener listener) {
     listeners.add(listener);
-    listener.changed(leadership);
+    listener.onLeadershipChanged(leadership);
   }
 
   @Override

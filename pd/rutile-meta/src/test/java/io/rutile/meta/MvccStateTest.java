@@ -101,13 +101,13 @@ class MvccStateTest {
 
   @Test
   void leasesExpireInBatches() {
-    for (int id = 1; id <= LeaseTable.EXPIRY_BATCH + 1; id++) {
+    for (int id = 1; id <= LeaseTable.MAX_EXPIRY_BATCH + 1; id++) {
       state.grant(LeaseGrantRequest.newBuilder().setID(id).setTTL(10).build());
     }
     clock.advanceMillis(11_000);
 
     List<Long> first = state.leases().expired();
-    assertThat(first).hasSize(LeaseTable.EXPIRY_BATCH);
+    assertThat(first).hasSize(LeaseTable.MAX_EXPIRY_BATCH);
     first.forEach(id -> state.revoke(id, changes::add));
     assertThat(state.leases().expired()).hasSize(1);
   }
@@ -153,11 +153,11 @@ class MvccStateTest {
     put("a", "x".repeat(1000));
     long second = put("a", "x".repeat(500));
     long both = state.footprint().totalBytes();
-    assertThat(both - KeyHistory.KEY_BYTES - 2 * KeyHistory.VERSION_BYTES).isBetween(1500L, 1600L);
+    assertThat(both - KeyHistory.KEY_OVERHEAD_BYTES - 2 * KeyHistory.VERSION_OVERHEAD_BYTES).isBetween(1500L, 1600L);
     MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
     state.save(saved);
     state.compact(second);
-    assertThat(state.footprint().totalBytes() - KeyHistory.KEY_BYTES - KeyHistory.VERSION_BYTES)
+    assertThat(state.footprint().totalBytes() - KeyHistory.KEY_OVERHEAD_BYTES - KeyHistory.VERSION_OVERHEAD_BYTES)
         .isBetween(500L, 550L);
     state.restore(saved.build());
     assertThat(state.footprint().totalBytes()).isEqualTo(both);

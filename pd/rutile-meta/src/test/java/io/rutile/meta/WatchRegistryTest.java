@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class WatchRegistryTest {
   private static final byte[] SMALL = new byte[1];
-  private static final byte[] OVERFLOWING = new byte[(int) WatchRegistry.BACKLOG_BYTES_MAX];
+  private static final byte[] OVERFLOWING = new byte[(int) WatchRegistry.MAX_BACKLOG_BYTES];
 
   private final MvccState state = new MvccState(new ManualClock(0));
   private final Queue<Runnable> rounds = new ArrayDeque<>();
@@ -30,12 +30,12 @@ class WatchRegistryTest {
     final List<Long> seen = new ArrayList<>();
 
     @Override
-    public boolean events(long revision, List<Event> events) {
+    public boolean onEvents(long revision, List<Event> events) {
       return seen.add(revision);
     }
 
     @Override
-    public void compacted(long compactRevision) {
+    public void onCompacted(long compactRevision) {
       seen.add(-compactRevision);
     }
   }
@@ -85,13 +85,13 @@ class WatchRegistryTest {
     put(SMALL);
     deliver();
     byte[] medium = new byte[1 << 10];
-    for (long i = 0; i < 3 * WatchRegistry.BACKLOG_BYTES_MAX / medium.length; i++) {
+    for (long i = 0; i < 3 * WatchRegistry.MAX_BACKLOG_BYTES / medium.length; i++) {
       state.txn(write("k" + i, medium), watches::publish);
     }
-    assertThat(watches.passedRevision()).isEqualTo(2);
-    state.compact(watches.passedRevision());
+    assertThat(watches.watchSafeRevision()).isEqualTo(2);
+    state.compact(watches.watchSafeRevision());
     deliver();
-    assertThat(watches.passedRevision()).isEqualTo(state.revision());
+    assertThat(watches.watchSafeRevision()).isEqualTo(state.revision());
     assertThat(recorder.seen).isEqualTo(revisionsFrom(2));
   }
 
@@ -102,9 +102,9 @@ class WatchRegistryTest {
     Recorder slow =
         new Recorder() {
           @Override
-          public boolean events(long revision, List<Event> events) {
+          public boolean onEvents(long revision, List<Event> events) {
             released.orTimeout(1, TimeUnit.MINUTES).join();
-            return super.events(revision, events);
+            return super.onEvents(revision, events);
           }
         };
     watch(0, slow);
@@ -157,7 +157,7 @@ class WatchRegistryTest {
     MetaSnapshot.Builder snapshot = MetaSnapshot.newBuilder();
     state.save(snapshot);
     state.restore(snapshot.build());
-    watches.restored();
+    watches.onRestored();
   }
 
   private void put(byte[] value) {

@@ -133,7 +133,7 @@ record MemberStore(
             new RaftMetaStore(
                 options(setup, log, new KnownMembers(directory(), transport), clusterGuard),
                 setup.bootstrap());
-        identity.attach(() -> clusterId(store));
+        identity.attachClusterId(() -> clusterId(store));
         transport.attach(store);
         MemberRebuild.onStarted(directory());
         return new MemberStore(setup, identity, transport, store, clusterGuard);

@@ -46,8 +46,8 @@ class PeerAdmissionTest {
 
   private final class Transport implements PeerTransport {
     @Override
-    public void members(List<MemberRecord> members) {
-      links.members(members);
+    public void updateMembers(List<MemberRecord> members) {
+      links.updateMembers(members);
     }
 
     @Override
@@ -115,20 +115,20 @@ class PeerAdmissionTest {
   @Test
   void knownSendersUrlIsUsedOnlyIfItsAppliedIndexIsHigher() {
     assertThat(admit(view(2, "http://moved:2").setAppliedIndex(9)).isOk()).isTrue();
-    assertThat(links.to(2).address()).isEqualTo("moved:2");
+    assertThat(links.get(2).address()).isEqualTo("moved:2");
     assertThat(admit(view(2, "http://older:2").setAppliedIndex(1)).isOk()).isTrue();
-    assertThat(links.to(2).address()).isEqualTo("pd:2");
+    assertThat(links.get(2).address()).isEqualTo("pd:2");
   }
 
   @Test
   void linksToUnknownSendersAreValidBoundedAndTemporary() {
     admit(view(4, "no address"));
-    assertThat(links.to(4)).isNull();
+    assertThat(links.get(4)).isNull();
     LongStream.range(4, 1_000).forEach(id -> admit(view(id, "https://new:" + id)));
-    assertThat(links.to(4).address()).isEqualTo("new:4");
-    assertThat(links.to(999)).isNull();
-    links.members(FOUNDERS);
-    assertThat(links.to(4)).isNull();
+    assertThat(links.get(4).address()).isEqualTo("new:4");
+    assertThat(links.get(999)).isNull();
+    links.updateMembers(FOUNDERS);
+    assertThat(links.get(4)).isNull();
   }
 
   @Test
@@ -137,7 +137,7 @@ class PeerAdmissionTest {
     remove(3);
     assertThat(admit(view(4, "http://new:4").addAllMemberIds(List.of(1L, 2L, 4L))).getDescription())
         .contains("force-new-cluster");
-    assertThat(links.to(4)).isNull();
+    assertThat(links.get(4)).isNull();
   }
 
   @Test
@@ -146,7 +146,7 @@ class PeerAdmissionTest {
     PeerFrame transfer = frame(message(MessageType.MsgTransferLeader, 3)).build();
     assertThat(admission.admit(transfer, false).isOk()).isTrue();
     PeerFrame vote = frame(message(MessageType.MsgRequestVote, 3)).build();
-    assertThat(admission.admit(vote, false)).matches(PeerAdmission::meansRemoved);
+    assertThat(admission.admit(vote, false)).matches(PeerAdmission::isRemovedStatus);
   }
 
   @Test
@@ -187,7 +187,7 @@ class PeerAdmissionTest {
             .setIndex(1)
             .setLogTerm(1)
             .addEntries(Entry.newBuilder().setIndex(2).setTerm(2)));
-    assertThat(store.isBlankFounder()).isFalse();
+    assertThat(store.isBlankInitialMember()).isFalse();
     boot();
     assertThat(admit(view(2, "http://pd:2").setReceiverHasRun(true)).isOk()).isTrue();
   }

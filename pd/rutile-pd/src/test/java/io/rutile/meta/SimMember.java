@@ -133,8 +133,8 @@ final class SimMember {
       return;
     }
     store = new RaftMetaStore(loop);
-    transport.identity.attach(this::clusterId);
-    transport.identity.describe(store);
+    transport.identity.attachClusterId(this::clusterId);
+    transport.identity.attachStore(store);
     admission = new PeerAdmission(store, transport.identity, transport.links, _ -> {});
     MemberRecord.Builder self = SimOperator.record(id, peerUrl).toBuilder().setName("pd" + id);
     publisher = new MemberPublisher(store, transport, self.addClientUrls("http://pd" + id).build());
@@ -206,7 +206,7 @@ final class SimMember {
    */
   void loseVolume(SplittableRandom random) {
     kill(random);
-    gone = !bootstrap.founder();
+    gone = !bootstrap.initialMember();
     emptied = true;
     log = new MemoryRaftLog();
     try {

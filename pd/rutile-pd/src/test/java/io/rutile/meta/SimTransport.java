@@ -42,8 +42,8 @@ final class SimTransport implements PeerTransport, LeaderClient {
   }
 
   @Override
-  public void members(List<MemberRecord> members) {
-    links.members(members);
+  public void updateMembers(List<MemberRecord> members) {
+    links.updateMembers(members);
   }
 
   @Override
@@ -65,7 +65,7 @@ final class SimTransport implements PeerTransport, LeaderClient {
 
   private boolean send(Message message, ByteString file) {
     requireNoLeaseIfElecting(message);
-    Link link = links.to(message.getTo());
+    Link link = links.get(message.getTo());
     if (link != null) {
       PeerFrame.Builder frame = identity.newFrame(message.getTo()).addMessages(message);
       sim.bug.plant(frame.getSenderBuilder());
@@ -90,7 +90,7 @@ final class SimTransport implements PeerTransport, LeaderClient {
 
   @Override
   public CompletionStage<Void> publish(long leaderId, MemberRecord record) {
-    Link link = links.to(leaderId);
+    Link link = links.get(leaderId);
     SimMember leader = link == null ? null : sim.wire.reach(member, link.address(), sim.nanos());
     return leader == null || leader.id != leaderId
         ? CompletableFuture.failedFuture(MetaStoreException.notLeader())

@@ -84,7 +84,7 @@ final class SimWire {
       Message message = flight.packet.frame.getMessages(0);
       if (sender.isUp() && message.hasSnapshot()) {
         sender.store().reportSnapshot(message.getTo(), status.isOk());
-      } else if (sender.isUp() && PeerAdmission.meansRemoved(status)) {
+      } else if (sender.isUp() && PeerAdmission.isRemovedStatus(status)) {
         sender.store().reportRemoved();
       }
     }

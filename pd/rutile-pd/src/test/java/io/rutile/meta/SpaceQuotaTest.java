@@ -154,8 +154,8 @@ class SpaceQuotaTest {
     assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 5_000);
 
     meta.exempt().put("/pd/1/large", new byte[(int) HEAP_LIMIT]);
-    meta.limitedAbove(100).put("/pd/1/small", "1");
-    assertThatThrownBy(() -> meta.limitedAbove(100).put("/pd/1/small", new byte[100]))
+    meta.exemptUpTo(100).put("/pd/1/small", "1");
+    assertThatThrownBy(() -> meta.exemptUpTo(100).put("/pd/1/small", new byte[100]))
         .hasMessageContaining(FULL);
     assertThatThrownBy(() -> meta.put("/app/a", "1")).hasMessageContaining(FULL);
   }
@@ -206,13 +206,13 @@ class SpaceQuotaTest {
         WatchSpec.prefix(MetaKv.key("/app/"), 0),
         new WatchListener() {
           @Override
-          public boolean events(long revision, List<Event> events) {
+          public boolean onEvents(long revision, List<Event> events) {
             released.orTimeout(1, TimeUnit.MINUTES).join();
             return true;
           }
 
           @Override
-          public void compacted(long compactRevision) {}
+          public void onCompacted(long compactRevision) {}
         });
     return released;
   }

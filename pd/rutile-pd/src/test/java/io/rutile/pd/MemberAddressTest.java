@@ -87,7 +87,7 @@ class MemberAddressTest {
   @Test
   void requestsForwardedByAnotherClusterAreRefused() throws IOException {
     MemberIdentity stranger = new MemberIdentity(groupId, 9);
-    stranger.attach(() -> pd.clusterId() + 1);
+    stranger.attachClusterId(() -> pd.clusterId() + 1);
     var kv =
         KVGrpc.newBlockingStub(
             new MemberChannels(channels, stranger).to(pd.memberId(), pd.clientUrl()));

@@ -135,7 +135,7 @@ class MemberRebuildTest {
       group.stop(name);
       var file =
           new MessageFile<>(
-              files(name).resolve("identity"), MessageFile.IDENTITY, MemberIdentity.parser());
+              files(name).resolve("identity"), MessageFile.IDENTITY_MAGIC, MemberIdentity.parser());
       MemberIdentity retired = file.load().toBuilder().clearMemberId().build();
       Directories.delete(files(name));
 

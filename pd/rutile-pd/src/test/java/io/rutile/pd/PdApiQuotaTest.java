@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.ManagedChannel;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.config.PdFile;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
@@ -200,12 +200,12 @@ class PdApiQuotaTest {
       Runnable withAllPermits =
           () -> {
             scans.forEach(scan -> results.add(clients.submit(scan)));
-            await().atMost(TIMEOUT).until(() -> Scans.waiting() == scans.size());
+            await().atMost(TIMEOUT).until(() -> ScanLimiter.waiting() == scans.size());
             assertThat(storage.get(key).getCount()).isZero();
             assertThat(stub.scanRegions(regions.toBuilder().setLimit(128).build()).hasHeader())
                 .isTrue();
           };
-      Scans.run(() -> Scans.run(withAllPermits));
+      ScanLimiter.run(() -> ScanLimiter.run(withAllPermits));
     }
     assertThat(results).allMatch(result -> result.state() == Future.State.SUCCESS);
   }

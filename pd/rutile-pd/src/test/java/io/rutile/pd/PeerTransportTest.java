@@ -90,7 +90,7 @@ class PeerTransportTest {
               .build();
       data = Files.createDirectory(directory.resolve(cluster + "-" + id));
       MemberIdentity identity = new MemberIdentity(GROUP, id);
-      identity.attach(() -> cluster);
+      identity.attachClusterId(() -> cluster);
       var transport =
           new GrpcPeerTransport(
               identity, ChannelOptions.DEFAULT, new PeerProbes(Clock.system(), (_, _) -> {}));

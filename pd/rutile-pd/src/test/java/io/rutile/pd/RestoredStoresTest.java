@@ -57,7 +57,7 @@ class RestoredStoresTest {
     for (Store store : stores) {
       pairs.put(new MetaPaths(clusterId).store(store.getId()), store.toByteString());
     }
-    var unknownLeader = new MetadataCopy.Seen(1, 1, 1, 0, 0);
+    var unknownLeader = new MetadataCopy.Observation(1, 1, 1, 0, 0);
     var copy =
         new MetadataCopy(clusterId, 1, unknownLeader, Policy.getDefaultInstance(), Map.of(), pairs);
     ByteString key = ByteString.copyFromUtf8(MetadataKeys.INBOX_PREFIX + 1);

@@ -116,7 +116,7 @@ final class RawRowDecoder implements RowDecoder {
 
     private InPlaceCursor hold() {
       if (cursor == null) {
-        cursor = snapshot.inPlace(Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false));
+        cursor = snapshot.inPlaceCursor(Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false));
       }
       cursor.hold();
       return cursor;

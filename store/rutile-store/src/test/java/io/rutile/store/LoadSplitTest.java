@@ -145,7 +145,7 @@ class LoadSplitTest {
       case FULL_SCANS -> scan(snapshot, 0, ROWS);
       case FULL_SCANS_IN_PLACE -> {
         try (InPlaceCursor rows =
-            snapshot.inPlace(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+            snapshot.inPlaceCursor(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
           rows.hold();
           for (boolean valid = rows.seekToFirst(); valid; valid = rows.next()) {
             rows.value();

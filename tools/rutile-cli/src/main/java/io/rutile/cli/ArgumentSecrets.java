@@ -38,10 +38,10 @@ final class ArgumentSecrets {
   static String redact(String message, List<String> arguments) {
     boolean applies =
         arguments.stream()
-            .anyMatch(word ->
-                COMMANDS.contains(word)
-                    || word.contains("crypter.")
-                    || STORAGE_URL.matcher(word).find());
+            .anyMatch(arg ->
+                COMMANDS.contains(arg)
+                    || arg.contains("crypter.")
+                    || STORAGE_URL.matcher(arg).find());
     String redacted = message;
     for (Pattern pattern : applies ? SECRETS : List.<Pattern>of()) {
       for (String argument : arguments) {

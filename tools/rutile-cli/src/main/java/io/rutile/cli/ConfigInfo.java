@@ -22,8 +22,8 @@ final class ConfigInfo {
     for (ConfigItem item : mapper.items()) {
       Map<String, @Nullable Object> parameter = new LinkedHashMap<>();
       parameter.put("Name", item.key());
-      parameter.put("DefaultValue", ConfigMapper.shown(defaults.get(item.key())));
-      parameter.put("ValueInFile", ConfigMapper.shown(values.get(item.key())));
+      parameter.put("DefaultValue", ConfigMapper.toDisplayValue(defaults.get(item.key())));
+      parameter.put("ValueInFile", ConfigMapper.toDisplayValue(values.get(item.key())));
       parameters.add(parameter);
     }
     Map<String, Object> info = new LinkedHashMap<>();

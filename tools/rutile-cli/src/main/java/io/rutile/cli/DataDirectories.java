@@ -13,10 +13,10 @@ final class DataDirectories {
    * the working directory. Earlier releases accepted it, so a server whose data is already there
    * still starts.
    *
-   * @param data a path that exists once the server has run with this setting
+   * @param existingDataPath a path that exists once the server has run with this setting
    */
-  static void refuseEmpty(String key, String value, Path data) {
-    if (value.isBlank() && !Files.exists(data)) {
+  static void rejectEmpty(String key, String value, Path existingDataPath) {
+    if (value.isBlank() && !Files.exists(existingDataPath)) {
       throw new ConfigException(
           key + " is empty: set it to a directory, or to \".\" for the working directory");
     }

@@ -3,7 +3,7 @@ package io.rutile.cli;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.log.Logging;
 import io.rutile.base.thread.Fatal;
-import io.rutile.base.thread.ProcessEnd;
+import io.rutile.base.thread.ProcessExit;
 import io.rutile.base.thread.Signals;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -39,20 +39,20 @@ final class ForegroundProcess {
     SLF4JBridgeHandler.install();
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
     // Exit with status 0, because systemd and Kubernetes treat any other status as a failure.
-    Signals.handle("TERM", () -> end("SIGTERM"));
-    Signals.handle("INT", () -> end("SIGINT"));
+    Signals.handle("TERM", () -> onSignal("SIGTERM"));
+    Signals.handle("INT", () -> onSignal("SIGINT"));
     // Ignore SIGUSR1, which would otherwise end the process. Scripts written for TiKV send it to
     // log metrics.
     Signals.handle("USR1", () -> LOG.info("ignoring SIGUSR1; metrics are served at /metrics"));
   }
 
-  private static void end(String signal) {
+  private static void onSignal(String signal) {
     LOG.atInfo().addKeyValue("signal", signal).log("received signal, shutting down");
     System.exit(0);
   }
 
   /** Starts the server's components. */
-  interface Start {
+  interface Starter {
     void run(ForegroundProcess process);
   }
 
@@ -60,17 +60,17 @@ final class ForegroundProcess {
    * Starts a server and blocks until a signal ends the process. If a component fails to start,
    * stops the earlier ones and rethrows the failure.
    */
-  static int run(Start start) throws InterruptedException {
-    return run(start, STOP_TIMEOUT);
+  static int run(Starter starter) throws InterruptedException {
+    return run(starter, STOP_TIMEOUT);
   }
 
   /**
-   * Like {@link #run(Start)}, but forces an exit if stopping takes longer than the given timeout.
+   * Like {@link #run(Starter)}, but forces an exit if stopping takes longer than the given timeout.
    */
-  static int run(Start start, Duration stopTimeout) throws InterruptedException {
+  static int run(Starter starter, Duration stopTimeout) throws InterruptedException {
     ForegroundProcess process = new ForegroundProcess(stopTimeout);
     try {
-      start.run(process);
+      starter.run(process);
     } catch (RuntimeException e) {
       // The caller prints the error too, but a supervisor may keep only the log file.
       LOG.error(Fatal.FATAL, "failed to start: {}", e.getMessage());
@@ -99,7 +99,7 @@ final class ForegroundProcess {
       return;
     }
     System.err.println("rutile: timed out waiting for a component to stop; forcing exit");
-    ProcessEnd.now(1);
+    ProcessExit.halt(1);
   }
 
   private synchronized void stop() {

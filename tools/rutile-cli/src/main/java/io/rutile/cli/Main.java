@@ -86,7 +86,7 @@ public final class Main implements Runnable {
   static int execute(String... arguments) {
     // Otherwise picocli searches every jar for Groovy.
     System.setProperty("picocli.disable.closures", "true");
-    return lineFor(arguments).execute(arguments);
+    return commandLineFor(arguments).execute(arguments);
   }
 
   /** Returns the full command tree, with all flags. */
@@ -99,7 +99,7 @@ public final class Main implements Runnable {
    * takes longer than most take to run, and scripts call the tools hundreds of times. Generating
    * shell completion needs the full tree.
    */
-  static CommandLine lineFor(String... arguments) {
+  static CommandLine commandLineFor(String... arguments) {
     List<String> words = List.of(arguments);
     CommandLine line =
         words.contains("generate-completion") ? commandLine() : commandLine(words::contains);
@@ -107,18 +107,18 @@ public final class Main implements Runnable {
     return line.setExpandAtFiles(words.indexOf("kv") != 0);
   }
 
-  private static CommandLine commandLine(Predicate<String> isCalled) {
+  private static CommandLine commandLine(Predicate<String> isRequested) {
     CommandLine line = new CommandLine(new Main());
-    Subcommands.add(line, COMMANDS, isCalled);
+    Subcommands.add(line, COMMANDS, isRequested);
     Map<String, CommandLine> tools = line.getSubcommands();
-    if (isCalled.test("tikv-ctl")) {
-      Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.SUBCOMMANDS, isCalled);
+    if (isRequested.test("tikv-ctl")) {
+      Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.SUBCOMMANDS, isRequested);
     }
     provideVersion(line);
     line.setCaseInsensitiveEnumValuesAllowed(true)
-        .setParameterExceptionHandler(Main::reportUsage)
+        .setParameterExceptionHandler(Main::reportUsageError)
         .setExecutionExceptionHandler(
-            (failure, command, parsed) -> report(failure, parsed.expandedArgs(), command.getErr()))
+            (failure, command, parsed) -> reportFailure(failure, parsed.expandedArgs(), command.getErr()))
         .setExecutionStrategy(Main::run);
     requireNonNull(tools.get("pd-ctl")).setUnmatchedOptionsArePositionalParams(true);
     return line;
@@ -151,7 +151,7 @@ public final class Main implements Runnable {
    * Prints a usage error with a pointer to the help. Printing the full help would scroll the error
    * away.
    */
-  private static int reportUsage(ParameterException failure, String[] arguments) {
+  private static int reportUsageError(ParameterException failure, String[] arguments) {
     CommandLine command = failure.getCommandLine();
     PrintWriter err = command.getErr();
     err.println(ArgumentSecrets.redact(String.valueOf(failure.getMessage()), List.of(arguments)));
@@ -161,7 +161,7 @@ public final class Main implements Runnable {
       UnmatchedArgumentException.printSuggestions(failure, err);
       if (failure instanceof UnmatchedArgumentException unmatched
           && unmatched.isUnknownOption()
-          && command.getCommand() instanceof HelpRequests.TakesData) {
+          && command.getCommand() instanceof HelpRequests.AcceptsUserData) {
         err.println(HelpRequests.DASH_HINT);
       }
       err.println("See '" + command.getCommandSpec().qualifiedName() + " --help'.");
@@ -170,11 +170,11 @@ public final class Main implements Runnable {
     return CommandLine.ExitCode.USAGE;
   }
 
-  private static int report(Exception failure, List<String> arguments, PrintWriter err) {
+  private static int reportFailure(Exception failure, List<String> arguments, PrintWriter err) {
     String text =
         switch (failure) {
           case StorageException storage -> "rutile: " + storage.what();
-          case RutileException expected -> "rutile: " + expected.getMessage();
+          case RutileException e -> "rutile: " + e.getMessage();
           case IOException _, UncheckedIOException _ -> "rutile: " + Causes.describe(failure);
           default -> stackTrace(failure);
         };

@@ -170,18 +170,18 @@ final class PdServerCommand implements Callable<Integer> {
 
   /** Deployment tools pass {@code services api} here for a cluster with microservices. */
   @Parameters(hidden = true)
-  private List<String> words = List.of();
+  private List<String> positionalArguments = List.of();
 
   @Spec CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
-    if (!words.isEmpty()) {
+    if (!positionalArguments.isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          words.getFirst().equals("services")
+          positionalArguments.getFirst().equals("services")
               ? "PD microservices are not supported: deploy PD in its default mode"
-              : "unexpected argument: " + words.getFirst());
+              : "unexpected argument: " + positionalArguments.getFirst());
     }
     if (rebuildFrom != null && (takeOver != null || forceNewCluster)) {
       throw new ParameterException(
@@ -189,12 +189,12 @@ final class PdServerCommand implements Callable<Integer> {
           "--rebuild-from cannot be combined with --take-over or --force-new-cluster");
     }
     if (configCheck) {
-      PdFile.load(config, items(), hostName()); // This overload rejects unknown settings.
+      PdFile.load(config, configOverrides(), hostName()); // This overload rejects unknown settings.
     }
     List<String> warnings = new ArrayList<>();
-    PdFile loaded = PdFile.load(config, items(), hostName(), warnings::add);
+    PdFile loaded = PdFile.load(config, configOverrides(), hostName(), warnings::add);
     String directory = Objects.requireNonNull(loaded.dataDir());
-    DataDirectories.refuseEmpty(
+    DataDirectories.rejectEmpty(
         "data-dir", directory, MemberFiles.raftLog(MemberFiles.memberDirectory(Path.of(directory))));
     if (configCheck) {
       warnings.forEach(spec.commandLine().getErr()::println);
@@ -226,7 +226,7 @@ final class PdServerCommand implements Callable<Integer> {
     }
     if (takeOver != null) {
       PdImport.takeOver(member, List.of(takeOver.split(",")));
-      FreePort.await(member.clientUrl());
+      PortWaiter.awaitFree(member.clientUrl());
     }
     return ForegroundProcess.run(process ->
         process.register(
@@ -237,27 +237,27 @@ final class PdServerCommand implements Callable<Integer> {
                 PdServer.lingerIfRemoved(Fatal.haltProcess()))));
   }
 
-  private Map<String, String> items() {
+  private Map<String, String> configOverrides() {
     Map<String, String> items = new LinkedHashMap<>();
-    put(items, "name", name);
-    put(items, "data-dir", dataDir);
-    put(items, "client-urls", clientUrls);
-    put(items, "advertise-client-urls", advertiseClientUrls);
-    put(items, "peer-urls", peerUrls);
-    put(items, "advertise-peer-urls", advertisePeerUrls);
-    put(items, "initial-cluster", initialCluster);
-    put(items, "initial-cluster-state", initialClusterState);
-    put(items, "force-new-cluster", forceNewCluster ? "true" : null);
-    put(items, "join", join);
-    put(items, "security.cacert-path", cacert);
-    put(items, "security.cert-path", cert);
-    put(items, "security.key-path", key);
-    put(items, "log.level", logLevel);
-    put(items, "log.file.filename", logFile);
+    putIfSet(items, "name", name);
+    putIfSet(items, "data-dir", dataDir);
+    putIfSet(items, "client-urls", clientUrls);
+    putIfSet(items, "advertise-client-urls", advertiseClientUrls);
+    putIfSet(items, "peer-urls", peerUrls);
+    putIfSet(items, "advertise-peer-urls", advertisePeerUrls);
+    putIfSet(items, "initial-cluster", initialCluster);
+    putIfSet(items, "initial-cluster-state", initialClusterState);
+    putIfSet(items, "force-new-cluster", forceNewCluster ? "true" : null);
+    putIfSet(items, "join", join);
+    putIfSet(items, "security.cacert-path", cacert);
+    putIfSet(items, "security.cert-path", cert);
+    putIfSet(items, "security.key-path", key);
+    putIfSet(items, "log.level", logLevel);
+    putIfSet(items, "log.file.filename", logFile);
     return items;
   }
 
-  private static void put(Map<String, String> items, String key, @Nullable String value) {
+  private static void putIfSet(Map<String, String> items, String key, @Nullable String value) {
     if (value != null) {
       items.put(key, value);
     }

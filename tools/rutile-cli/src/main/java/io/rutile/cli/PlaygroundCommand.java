@@ -145,7 +145,7 @@ final class PlaygroundCommand implements Callable<Integer> {
       }
       List<StoreEndpoint> endpoints =
           stores == 1 || oneProcess
-              ? items.stream().map(each -> startStore(process, config(each))).toList()
+              ? items.stream().map(storeItems -> startStore(process, config(storeItems))).toList()
               : StoreProcess.startAll(process, items, out);
       if (isNew
           && stores >= PlaygroundReplicas.REPLICAS
@@ -168,9 +168,9 @@ final class PlaygroundCommand implements Callable<Integer> {
     LocalStore store =
         new LocalStore(directory.resolve(name))
             .pd(String.join(",", pdEndpoints(hosts, members)))
-            .set("server.addr", host + ":" + nth(kvPort, index))
-            .set("server.advertise-addr", hosts.advertise() + ":" + nth(kvPort, index))
-            .set("server.status-addr", host + ":" + nth(statusPort, index))
+            .set("server.addr", host + ":" + portFor(kvPort, index))
+            .set("server.advertise-addr", hosts.advertise() + ":" + portFor(kvPort, index))
+            .set("server.status-addr", host + ":" + portFor(statusPort, index))
             .set("storage.api-version", String.valueOf(apiVersion))
             .set("storage.enable-ttl", String.valueOf(enableTtl));
     if (stores > 1) { // A single store shares the playground's log instead.
@@ -197,36 +197,36 @@ final class PlaygroundCommand implements Callable<Integer> {
     return StoreEndpoint.of(process.register(StoreNode.start(live, Fatal.haltProcess())));
   }
 
-  private static int nth(int firstPort, int i) {
+  private static int portFor(int firstPort, int i) {
     return firstPort == 0 ? 0 : firstPort + i;
   }
 
   private void checkOptions() {
     if (dataDir != null) {
-      DataDirectories.refuseEmpty("--data-dir", dataDir.toString(), dataDir.resolve(storeName(0)));
+      DataDirectories.rejectEmpty("--data-dir", dataDir.toString(), dataDir.resolve(storeName(0)));
     }
     if (stores < 1) {
-      throw refuse("--stores " + stores + ": must be at least 1");
+      throw usageError("--stores " + stores + ": must be at least 1");
     }
     if (pds != 1 && pds != 3 && pds != 5) {
-      throw refuse("--pds " + pds + ": must be 1, 3 or 5");
+      throw usageError("--pds " + pds + ": must be 1, 3 or 5");
     }
     if (pds > 1 && pdPort == 0) {
-      throw refuse("--pds " + pds + ": multiple PD members need fixed ports; set --pd-port");
+      throw usageError("--pds " + pds + ": multiple PD members need fixed ports; set --pd-port");
     }
     if (apiVersion != 1 && apiVersion != 2) {
-      throw refuse("--api-version " + apiVersion + ": must be 1 or 2");
+      throw usageError("--api-version " + apiVersion + ": must be 1 or 2");
     }
   }
 
-  private ParameterException refuse(String text) {
+  private ParameterException usageError(String text) {
     return new ParameterException(spec.commandLine(), text);
   }
 
   private Path directory(ForegroundProcess process, PrintWriter out) {
-    Path given = dataDir;
-    if (given != null) {
-      return given;
+    Path configured = dataDir;
+    if (configured != null) {
+      return configured;
     }
     Path temporary = TempDirectory.create("rutile-playground-");
     process.register(() -> Directories.delete(temporary));
@@ -247,7 +247,7 @@ final class PlaygroundCommand implements Callable<Integer> {
           store.storeId(),
           store.address(),
           store.statusAddress(),
-          store.process());
+          store.pid());
     }
     out.println("Dashboard: " + pd.clientUrl() + "/dashboard");
     out.println("Try it:");
@@ -261,13 +261,13 @@ final class PlaygroundCommand implements Callable<Integer> {
 
   private static void suggestFailover(
       PrintWriter out, List<String> pd, List<StoreEndpoint> stores) {
-    long leader = PlaygroundReplicas.busiestLeader(pd, Clock.system()).orElse(0L);
+    long leader = PlaygroundReplicas.storeWithMostLeaders(pd, Clock.system()).orElse(0L);
     stores.stream()
         .filter(store -> store.storeId() == leader)
         .forEach(store ->
             out.println(
                 "  kill -9 "
-                    + store.process()
+                    + store.pid()
                     + "   # store "
                     + leader
                     + ", which leads the most regions"));

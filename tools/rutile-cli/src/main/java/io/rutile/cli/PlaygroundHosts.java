@@ -19,7 +19,7 @@ record PlaygroundHosts(String listen, String advertise, String local) {
    * publishes the container's ports.
    */
   static PlaygroundHosts of(String listen, @Nullable String advertise) {
-    String local = WildcardHost.is(listen) ? LOOPBACK : listen;
+    String local = WildcardHost.isWildcard(listen) ? LOOPBACK : listen;
     return new PlaygroundHosts(listen, advertise == null ? local : advertise, local);
   }
 }

@@ -23,9 +23,9 @@ import java.util.stream.Collectors;
 final class PlaygroundReplicas {
   static final int REPLICAS = 3;
 
-  private static final int REGIONS_COUNTED = 1_000;
+  private static final int MAX_REGIONS_COUNTED = 1_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private PlaygroundReplicas() {}
 
@@ -39,17 +39,17 @@ final class PlaygroundReplicas {
         if (!regions.isEmpty() && regions.stream().allMatch(PlaygroundReplicas::isReplicated)) {
           return true;
         }
-        LockSupport.parkNanos(PAUSE.toNanos());
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       }
       return false;
     }
   }
 
   /** Returns the store with the most leaders, if any. Killing it demonstrates a failover. */
-  static Optional<Long> busiestLeader(List<String> pdEndpoints, Clock clock) {
+  static Optional<Long> storeWithMostLeaders(List<String> pdEndpoints, Clock clock) {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, TIMEOUT)) {
-      return PdClient.await(pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, REGIONS_COUNTED)).stream()
+      return PdClient.await(pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, MAX_REGIONS_COUNTED)).stream()
           .map(RegionInfo::leader)
           .filter(leader -> leader != null && leader.getStoreId() != 0)
           .collect(Collectors.groupingBy(Peer::getStoreId, Collectors.counting()))

@@ -1,7 +1,7 @@
 package io.rutile.cli;
 
 import io.rutile.base.log.Logging;
-import io.rutile.base.thread.ProcessEnd;
+import io.rutile.base.thread.ProcessExit;
 import io.rutile.server.config.TikvConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -51,6 +51,6 @@ final class PlaygroundStoreCommand implements Callable<Integer> {
     } catch (IOException e) {
       // Treat it as end of input.
     }
-    ProcessEnd.now(1);
+    ProcessExit.halt(1);
   }
 }

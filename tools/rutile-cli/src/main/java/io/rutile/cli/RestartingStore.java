@@ -27,10 +27,10 @@ final class RestartingStore implements AutoCloseable {
     this.fatal = fatal;
 
     this.node = StoreRebuild.startOrRebuild(live, fatal);
-    watch(node);
+    restartWhenNeeded(node);
   }
 
-  private void watch(StoreNode running) {
+  private void restartWhenNeeded(StoreNode running) {
     Async.thenRun(
         running.restartNeeded(),
         () -> Thread.ofPlatform().name("store-restart").start(this::restart));
@@ -49,18 +49,18 @@ final class RestartingStore implements AutoCloseable {
       }
       // Restart without holding the lock, since a start may wait for PD and must not delay a
       // shutdown.
-      adopt(StoreRebuild.restart(stopped, fatal));
+      setNode(StoreRebuild.restart(stopped, fatal));
     } catch (RuntimeException | Error e) {
       fatal.stop("failed to restart the store after a repair", e);
     }
   }
 
-  private synchronized void adopt(StoreNode started) {
+  private synchronized void setNode(StoreNode started) {
     node = started;
     if (closed) {
       started.close();
     } else {
-      watch(started);
+      restartWhenNeeded(started);
     }
   }
 

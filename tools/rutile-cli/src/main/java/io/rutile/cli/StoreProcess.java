@@ -58,7 +58,7 @@ final class StoreProcess {
       stores.forEach(StoreProcess::awaitExit);
     });
     List<String> memory = memoryOptions(Machine.here(), items.size() + 1);
-    items.forEach(each -> stores.add(new StoreProcess(command(each, memory), out)));
+    items.forEach(storeItems -> stores.add(new StoreProcess(command(storeItems, memory), out)));
     return stores.stream().map(StoreProcess::awaitServing).toList();
   }
 
@@ -67,20 +67,20 @@ final class StoreProcess {
    * RUTILE_HEAP} takes precedence if set.
    */
   static List<String> memoryOptions(Machine machine, int servers) {
-    MemoryBudget each =
+    MemoryBudget budget =
         System.getenv("RUTILE_HEAP") == null
             ? machine.budget().sharedBy(servers)
             : MemoryBudget.of(machine.memoryBytes() / servers, machine.heapBytes());
     return List.of(
-        "-Xmx" + each.heapBytes(), "-D" + DirectMemory.PROPERTY + "=" + each.directBytes());
+        "-Xmx" + budget.heapBytes(), "-D" + DirectMemory.PROPERTY + "=" + budget.directBytes());
   }
 
-  /** Builds the child's command line, with this JVM's options plus {@code more}. */
-  private static List<String> command(Map<String, String> items, List<String> more) {
+  /** Builds the child's command line, with this JVM's options plus {@code extraOptions}. */
+  private static List<String> command(Map<String, String> items, List<String> extraOptions) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-    command.addAll(more);
+    command.addAll(extraOptions);
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
     command.add("playground-store");
     items.forEach((item, value) -> command.add(item + "=" + value));
@@ -91,7 +91,7 @@ final class StoreProcess {
     try {
       Process launched =
           new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-      Thread.ofPlatform().daemon().name("store-output").start(() -> follow(launched));
+      Thread.ofPlatform().daemon().name("store-output").start(() -> readOutput(launched));
       return launched;
     } catch (IOException e) {
       throw new UncheckedIOException("failed to start a store process", e);
@@ -102,7 +102,7 @@ final class StoreProcess {
    * Reads the store's endpoint from its stdout and forwards other output, such as thread dumps. The
    * store would block if the pipe filled up.
    */
-  private void follow(Process running) {
+  private void readOutput(Process running) {
     try {
       running.inputReader().lines().forEach(this::onLine);
     } finally {
@@ -128,15 +128,15 @@ final class StoreProcess {
   private StoreEndpoint awaitServing() {
     StoreEndpoint endpoint =
         serving.join().orElseThrow(() -> new PlaygroundException("a store failed to start"));
-    keepRunning(process, endpoint.storeId());
+    restartOnExit(process, endpoint.storeId());
     return endpoint;
   }
 
-  private void keepRunning(Process running, long storeId) {
-    Async.thenAcceptAsync(running.onExit(), ended -> restart(ended, storeId), RESTART_DELAY);
+  private void restartOnExit(Process running, long storeId) {
+    Async.thenAcceptAsync(running.onExit(), exited -> restart(exited, storeId), RESTART_DELAY);
   }
 
-  private synchronized void restart(Process ended, long storeId) {
+  private synchronized void restart(Process exited, long storeId) {
     if (stopping) {
       return;
     }
@@ -145,10 +145,10 @@ final class StoreProcess {
         Locale.ROOT,
         "Store %d exited with status %d and was restarted as process %d.%n",
         storeId,
-        ended.exitValue(),
+        exited.exitValue(),
         process.pid());
     out.flush();
-    keepRunning(process, storeId);
+    restartOnExit(process, storeId);
   }
 
   /** Asks the store to stop, and disables restarts. */

@@ -7,7 +7,7 @@ import io.rutile.base.error.RutileException;
 import io.rutile.base.file.Directories;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
-import io.rutile.base.thread.ProcessEnd;
+import io.rutile.base.thread.ProcessExit;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Range;
@@ -64,20 +64,20 @@ public final class TestClusterServer {
       });
     } catch (RutileException e) {
       System.err.println(e.getMessage());
-      ProcessEnd.now(1);
+      ProcessExit.halt(1);
     } catch (RuntimeException | Error e) {
       e.printStackTrace();
-      ProcessEnd.now(1);
+      ProcessExit.halt(1);
     }
   }
 
   private void runPd(ForegroundProcess process) {
     process.register(() -> Directories.delete(directory));
-    CompletableFuture<String> storesServe = watchInput(() -> System.exit(0));
+    CompletableFuture<String> storesReady = watchInput(() -> System.exit(0));
     prepare();
     String endpoint = startPd(process);
     report(endpoint);
-    storesServe.join();
+    storesReady.join();
     if (!PlaygroundReplicas.await(List.of(endpoint), Clock.system())) {
       throw new PlaygroundException("timed out waiting for all regions to have three replicas");
     }
@@ -85,7 +85,7 @@ public final class TestClusterServer {
   }
 
   private void runStore(ForegroundProcess process, List<String> settings) {
-    CompletableFuture<String> pd = watchInput(() -> ProcessEnd.now(0));
+    CompletableFuture<String> pd = watchInput(() -> ProcessExit.halt(0));
     prepare();
     LocalStore local = new LocalStore(directory.resolve(name));
     for (String setting : settings) {
@@ -130,8 +130,8 @@ public final class TestClusterServer {
     return LocalStore.HOST + ":" + process.register(PdServer.start(config)).clientPort();
   }
 
-  /** Returns the first line of stdin, and runs {@code atEnd} once stdin is closed. */
-  private static CompletableFuture<String> watchInput(Runnable atEnd) {
+  /** Returns the first line of stdin, and runs {@code onEof} once stdin is closed. */
+  private static CompletableFuture<String> watchInput(Runnable onEof) {
     CompletableFuture<String> firstLine = new CompletableFuture<>();
     Runnable watch =
         () -> {
@@ -142,7 +142,7 @@ public final class TestClusterServer {
           } catch (IOException e) {
             // A broken pipe means the same as a closed one.
           }
-          atEnd.run();
+          onEof.run();
         };
     Thread.ofPlatform().daemon().name("parent-watch").start(watch);
     return firstLine;

@@ -140,11 +140,11 @@ final class TikvServerCommand implements Callable<Integer> {
           spec.commandLine(), "--config-info " + configInfo + ": only json is supported");
     }
     if (configCheck) {
-      TikvConfig.load(config, items(), Machine.here()); // This overload rejects unknown settings.
+      TikvConfig.load(config, configOverrides(), Machine.here()); // This overload rejects unknown settings.
     }
     List<String> warnings = new ArrayList<>();
-    TikvConfig loaded = TikvConfig.load(config, items(), Machine.here(), warnings::add);
-    DataDirectories.refuseEmpty("storage.data-dir", loaded.storage().dataDir(), loaded.engineDir());
+    TikvConfig loaded = TikvConfig.load(config, configOverrides(), Machine.here(), warnings::add);
+    DataDirectories.rejectEmpty("storage.data-dir", loaded.storage().dataDir(), loaded.engineDir());
     if (configInfo != null) {
       out.println(ConfigInfo.json(TikvConfig.mapper(), loaded, StoreNode.TIKV_VERSION));
       return 0;
@@ -156,7 +156,7 @@ final class TikvServerCommand implements Callable<Integer> {
     }
     Logging.start(loaded.log());
     if (!loaded.slowLogFile().isEmpty()) {
-      Logging.separate(SlowLog.LOGGER, loaded.slowLogFile(), loaded.log());
+      Logging.redirectToFile(SlowLog.LOGGER, loaded.slowLogFile(), loaded.log());
     }
     for (String warning :
         warnings) { // With a method reference, the log would name ArrayList as the caller.
@@ -176,26 +176,26 @@ final class TikvServerCommand implements Callable<Integer> {
         process -> process.register(new RestartingStore(live, Fatal.haltProcess())));
   }
 
-  private Map<String, String> items() {
+  private Map<String, String> configOverrides() {
     Map<String, String> items = new LinkedHashMap<>();
-    put(items, "server.addr", addr);
-    put(items, "server.advertise-addr", advertiseAddr);
-    put(items, "server.status-addr", statusAddr);
-    put(items, "server.advertise-status-addr", advertiseStatusAddr);
-    put(items, "storage.data-dir", dataDir);
-    put(items, "raftstore.capacity", capacity);
+    putIfSet(items, "server.addr", addr);
+    putIfSet(items, "server.advertise-addr", advertiseAddr);
+    putIfSet(items, "server.status-addr", statusAddr);
+    putIfSet(items, "server.advertise-status-addr", advertiseStatusAddr);
+    putIfSet(items, "storage.data-dir", dataDir);
+    putIfSet(items, "raftstore.capacity", capacity);
     // TiUP passes --pd "" when it checks a configuration file. In a real start, an empty value is
     // an error.
     if (!(configCheck && "".equals(joined(pdEndpoints)))) {
-      put(items, "pd.endpoints", joined(pdEndpoints));
+      putIfSet(items, "pd.endpoints", joined(pdEndpoints));
     }
-    put(items, "server.labels", joined(labels));
-    put(items, "log.level", logLevel);
-    put(items, "log.file.filename", logFile);
+    putIfSet(items, "server.labels", joined(labels));
+    putIfSet(items, "log.level", logLevel);
+    putIfSet(items, "log.file.filename", logFile);
     return items;
   }
 
-  private static void put(Map<String, String> items, String key, @Nullable String value) {
+  private static void putIfSet(Map<String, String> items, String key, @Nullable String value) {
     if (value != null) {
       items.put(key, value);
     }

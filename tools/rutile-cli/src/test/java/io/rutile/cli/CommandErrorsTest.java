@@ -84,7 +84,7 @@ class CommandErrorsTest {
   @Test
   void anEmptyDataDirectoryStillFindsExistingData() {
     assertThatNoException()
-        .isThrownBy(() -> DataDirectories.refuseEmpty("data-dir", "", directory));
+        .isThrownBy(() -> DataDirectories.rejectEmpty("data-dir", "", directory));
   }
 
   @Test

@@ -39,7 +39,7 @@ public final class RutileCluster implements AutoCloseable {
   private final PdServer pd;
 
   /** The number of stores started so far, including stopped ones. */
-  private int started;
+  private int storesStarted;
 
   private RutileCluster(Map<String, String> settings) {
     this.settings = settings;
@@ -90,10 +90,10 @@ public final class RutileCluster implements AutoCloseable {
   /** Adds a store and returns its address. */
   public synchronized String addStore() {
     StoreNode store =
-        new LocalStore(directory.resolve("tikv-" + ++started))
+        new LocalStore(directory.resolve("tikv-" + ++storesStarted))
             .pd(pdEndpoint())
             .setAll(settings)
-            .startEmbedded(logged());
+            .startEmbedded(loggingFatalHandler());
     stores.add(store);
     return store.address();
   }
@@ -117,7 +117,7 @@ public final class RutileCluster implements AutoCloseable {
    * Returns a fatal error handler that only logs. A standalone store exits on a fatal error, but
    * the test's process must not.
    */
-  private static Fatal logged() {
+  private static Fatal loggingFatalHandler() {
     return (reason, cause) ->
         LOG.error("fatal error in a store of the embedded cluster: {}", reason, cause);
   }

@@ -27,14 +27,14 @@ public final class RutileExtension implements ParameterResolver {
   private static final Namespace NAMESPACE = Namespace.create(RutileExtension.class);
 
   /** Identifies a shared cluster. */
-  private record Kind(int stores, Map<String, String> settings) {}
+  private record ClusterSpec(int stores, Map<String, String> settings) {}
 
   /**
    * Lets JUnit close the cluster. JUnit before 5.13 closes only a {@code CloseableResource}; later
    * versions expect both types.
    */
   @SuppressWarnings("deprecation")
-  private record Running(RutileCluster cluster)
+  private record ClusterResource(RutileCluster cluster)
       implements AutoCloseable, ExtensionContext.Store.CloseableResource {
     @Override
     public void close() {
@@ -42,7 +42,7 @@ public final class RutileExtension implements ParameterResolver {
     }
   }
 
-  private final Kind kind;
+  private final ClusterSpec spec;
 
   /** Creates an extension for a cluster with one store. */
   public RutileExtension() {
@@ -54,7 +54,7 @@ public final class RutileExtension implements ParameterResolver {
    * RutileCluster#start(int, Map)}.
    */
   public RutileExtension(int stores, Map<String, String> settings) {
-    this.kind = new Kind(stores, Map.copyOf(settings));
+    this.spec = new ClusterSpec(stores, Map.copyOf(settings));
   }
 
   @Override
@@ -66,14 +66,14 @@ public final class RutileExtension implements ParameterResolver {
   @SuppressWarnings(
       "deprecation") // The replacement for getOrComputeIfAbsent does not exist in JUnit 5.
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    Running running =
+    ClusterResource resource =
         context
             .getRoot()
             .getStore(NAMESPACE)
             .getOrComputeIfAbsent(
-                kind,
-                wanted -> new Running(RutileCluster.start(wanted.stores(), wanted.settings())),
-                Running.class);
-    return requireNonNull(running).cluster();
+                spec,
+                key -> new ClusterResource(RutileCluster.start(key.stores(), key.settings())),
+                ClusterResource.class);
+    return requireNonNull(resource).cluster();
   }
 }

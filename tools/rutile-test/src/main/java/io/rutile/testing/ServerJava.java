@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the {@code java} that runs the servers, which need a newer one than the tests do. */
 final class ServerJava {
-  private static final int VERSION_MIN = 25;
+  private static final int MIN_VERSION = 25;
   private static final String VARIABLE = "RUTILE_JAVA_HOME";
 
   private ServerJava() {}
@@ -22,7 +22,7 @@ final class ServerJava {
    * Returns the configured Java if there is one, otherwise the test's own Java if it is recent
    * enough, and otherwise the one that the launcher would find.
    */
-  static Path find(@Nullable String configuredHome, Path ownHome, Path findJdkScript)
+  static Path find(@Nullable String configuredHome, Path currentHome, Path findJdkScript)
       throws IOException {
     if (configuredHome != null && !configuredHome.isEmpty()) {
       if (!isSuitable(Path.of(configuredHome))) {
@@ -30,8 +30,8 @@ final class ServerJava {
       }
       return java(Path.of(configuredHome));
     }
-    if (isSuitable(ownHome)) {
-      return java(ownHome);
+    if (isSuitable(currentHome)) {
+      return java(currentHome);
     }
     Process search =
         new ProcessBuilder("/bin/sh", findJdkScript.toString())
@@ -50,7 +50,7 @@ final class ServerJava {
         && Files.isReadable(release)
         && Files.readAllLines(release).stream()
             .filter(line -> line.matches("JAVA_VERSION=\"\\d+.*"))
-            .anyMatch(line -> Integer.parseInt(line.split("\\D+")[1]) >= VERSION_MIN);
+            .anyMatch(line -> Integer.parseInt(line.split("\\D+")[1]) >= MIN_VERSION);
   }
 
   private static Path java(Path home) {
@@ -60,7 +60,7 @@ final class ServerJava {
   private static TestClusterException notFound(String reason) {
     return new TestClusterException(
         "Rutile's servers need Java "
-            + VERSION_MIN
+            + MIN_VERSION
             + " or newer, but "
             + reason
             + ". Install one, for example Eclipse Temurin from https://adoptium.net, and set "

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ServerProcess {
   private static final String READY = "ready ";
   private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
-  private static final int OUTPUT_LINES_MAX = 100;
+  private static final int MAX_OUTPUT_LINES = 100;
 
   /**
    * Environment variables that the server must not inherit. They are meant for the test's JVM, and
@@ -68,7 +68,7 @@ final class ServerProcess {
         if (line.startsWith(READY)) {
           reports.add(Optional.of(line.substring(READY.length())));
         } else {
-          remember(line);
+          recordOutput(line);
         }
       }
     } catch (IOException e) {
@@ -77,9 +77,9 @@ final class ServerProcess {
     reports.add(Optional.empty());
   }
 
-  private void remember(String line) {
+  private void recordOutput(String line) {
     synchronized (output) {
-      if (output.size() < OUTPUT_LINES_MAX) {
+      if (output.size() < MAX_OUTPUT_LINES) {
         output.add(line);
       }
     }
@@ -100,16 +100,16 @@ final class ServerProcess {
   }
 
   /** Like {@link #awaitReport()}, but gives up as soon as a server that this one needs exits. */
-  String awaitReport(ServerProcess needed) {
+  String awaitReport(ServerProcess dependency) {
     try {
       for (long second = 0; second < START_TIMEOUT.toSeconds(); second++) {
         Optional<String> report = reports.poll(1, TimeUnit.SECONDS);
         if (report != null) {
           return report.orElseThrow(() -> failure("failed to start"));
         }
-        if (!needed.isAlive()) {
+        if (!dependency.isAlive()) {
           kill();
-          throw needed.failure("exited");
+          throw dependency.failure("exited");
         }
       }
       throw failure("was not ready after " + START_TIMEOUT.toSeconds() + " s");
@@ -119,11 +119,11 @@ final class ServerProcess {
     }
   }
 
-  private TestClusterException failure(String what) {
+  private TestClusterException failure(String problem) {
     kill();
     synchronized (output) {
       String details = output.isEmpty() ? "" : ": " + String.join("\n", output);
-      return new TestClusterException(name + " " + what + details);
+      return new TestClusterException(name + " " + problem + details);
     }
   }
 

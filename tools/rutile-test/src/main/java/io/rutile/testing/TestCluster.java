@@ -33,8 +33,8 @@ public final class TestCluster implements AutoCloseable {
     List<String> install(Path directory) throws IOException;
   }
 
-  private record Shape(int stores, Map<String, String> settings) {
-    Shape {
+  private record ClusterSpec(int stores, Map<String, String> settings) {
+    ClusterSpec {
       if (stores < 1) {
         throw new IllegalArgumentException("a cluster needs at least one store, got " + stores);
       }
@@ -43,7 +43,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   private static final int REPLICAS = 3;
-  private static final Map<Shape, TestCluster> SHARED = new ConcurrentHashMap<>();
+  private static final Map<ClusterSpec, TestCluster> SHARED = new ConcurrentHashMap<>();
 
   private final Path directory;
   private final List<TestStore> stores = new ArrayList<>();
@@ -73,14 +73,14 @@ public final class TestCluster implements AutoCloseable {
   }
 
   static TestCluster start(int stores, Map<String, String> settings, Installer installer) {
-    Shape shape = new Shape(stores, settings);
+    ClusterSpec spec = new ClusterSpec(stores, settings);
     if (System.getProperty("os.name").startsWith("Windows")) {
       throw new TestClusterException("Rutile does not run on Windows; run the tests in WSL");
     }
     try {
       TestCluster cluster = new TestCluster(Files.createTempDirectory("rutile-test-"));
       try {
-        cluster.startServers(shape, installer.install(cluster.directory.resolve("server")));
+        cluster.startServers(spec, installer.install(cluster.directory.resolve("server")));
         return cluster;
       } catch (IOException | RuntimeException e) {
         cluster.destroy();
@@ -102,31 +102,31 @@ public final class TestCluster implements AutoCloseable {
    * be injected, such as in Spring's {@code @DynamicPropertySource}.
    */
   public static TestCluster shared(int stores, Map<String, String> settings) {
-    return SHARED.computeIfAbsent(new Shape(stores, settings), shape -> start(stores, settings));
+    return SHARED.computeIfAbsent(new ClusterSpec(stores, settings), spec -> start(stores, settings));
   }
 
   /** Heals the shared cluster with these stores and settings, if it has been started. */
   static void healShared(int stores, Map<String, String> settings) {
-    TestCluster cluster = SHARED.get(new Shape(stores, settings));
+    TestCluster cluster = SHARED.get(new ClusterSpec(stores, settings));
     if (cluster != null) {
       cluster.heal();
     }
   }
 
-  private synchronized void startServers(Shape shape, List<String> server) {
-    List<String> command = new ArrayList<>(server);
+  private synchronized void startServers(ClusterSpec spec, List<String> serverCommand) {
+    List<String> command = new ArrayList<>(serverCommand);
     command.addAll(List.of("pd", directory.toString(), "pd"));
-    ServerProcess started = new ServerProcess("PD", command);
-    pd = started;
-    for (int i = 1; i <= shape.stores(); i++) {
-      stores.add(new TestStore("store-" + i, server, directory, shape.settings(), started));
+    ServerProcess pdProcess = new ServerProcess("PD", command);
+    pd = pdProcess;
+    for (int i = 1; i <= spec.stores(); i++) {
+      stores.add(new TestStore("store-" + i, serverCommand, directory, spec.settings(), pdProcess));
     }
-    pdEndpoint = started.awaitReport();
+    pdEndpoint = pdProcess.awaitReport();
     stores.forEach(store -> store.join(pdEndpoint));
     stores.forEach(TestStore::awaitServing);
-    if (shape.stores() >= REPLICAS) {
-      started.send("await replication");
-      started.awaitReport();
+    if (spec.stores() >= REPLICAS) {
+      pdProcess.send("await replication");
+      pdProcess.awaitReport();
     }
   }
 

@@ -18,14 +18,14 @@ final class TestClusterExtension implements ParameterResolver, AfterEachCallback
 
   @Override
   public TestCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    RutileTest wanted = nearestAnnotation(context);
-    return TestCluster.shared(wanted.stores(), settings(wanted.settings()));
+    RutileTest annotation = nearestAnnotation(context);
+    return TestCluster.shared(annotation.stores(), settings(annotation.settings()));
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    RutileTest wanted = nearestAnnotation(context);
-    TestCluster.healShared(wanted.stores(), settings(wanted.settings()));
+    RutileTest annotation = nearestAnnotation(context);
+    TestCluster.healShared(annotation.stores(), settings(annotation.settings()));
   }
 
   private static RutileTest nearestAnnotation(ExtensionContext context) {

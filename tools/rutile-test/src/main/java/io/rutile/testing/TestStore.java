@@ -13,7 +13,7 @@ import java.util.Map;
 public final class TestStore {
   private final ServerProcess pd;
   private final String name;
-  private final List<String> server;
+  private final List<String> serverCommand;
   private final Path directory;
   private final Map<String, String> settings;
 
@@ -27,20 +27,20 @@ public final class TestStore {
   /** Launches the process, which loads its classes and then waits for {@link #join}. */
   TestStore(
       String name,
-      List<String> server,
+      List<String> serverCommand,
       Path directory,
       Map<String, String> settings,
       ServerProcess pd) {
     this.pd = pd;
     this.name = name;
-    this.server = server;
+    this.serverCommand = serverCommand;
     this.directory = directory;
     this.settings = new HashMap<>(settings);
     this.process = launch();
   }
 
   private ServerProcess launch() {
-    List<String> command = new ArrayList<>(server);
+    List<String> command = new ArrayList<>(serverCommand);
     command.addAll(List.of("store", directory.toString(), name));
     settings.forEach((key, value) -> command.add(key + "=" + value));
     return new ServerProcess(name, command);

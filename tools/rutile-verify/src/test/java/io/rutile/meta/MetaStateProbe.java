@@ -47,7 +47,7 @@ public final class MetaStateProbe {
     machine.apply(put("b", 5));
     byte[] some = saved(machine).toByteArray();
     machine.apply(deletion(ByteString.copyFromUtf8("b")));
-    machine.applied(9, 3);
+    machine.setApplied(9, 3);
     return List.of(fresh, some, saved(machine).toByteArray());
   }
 
@@ -97,9 +97,9 @@ public final class MetaStateProbe {
    * @throws AssertionError if the restored state differs from the snapshot
    */
   public static void check(MetaSnapshot snapshot) {
-    MetaMachine machine = new MetaMachine(clock(), SnapshotCheck.checked(snapshot));
+    MetaMachine machine = new MetaMachine(clock(), SnapshotCheck.validate(snapshot));
     MetaSnapshot first = saved(machine);
-    assertThat(saved(new MetaMachine(clock(), SnapshotCheck.checked(first)))).isEqualTo(first);
+    assertThat(saved(new MetaMachine(clock(), SnapshotCheck.validate(first)))).isEqualTo(first);
     assertThat(versions(first)).isEqualTo(versions(snapshot));
     assertThat(first.getLeasesCount()).isEqualTo(snapshot.getLeasesCount());
     for (LeaseRecord lease : snapshot.getLeasesList()) {
@@ -109,7 +109,7 @@ public final class MetaStateProbe {
     for (HistoryRecord history : snapshot.getHistoriesList()) {
       checkWritable(machine, history.getKey());
     }
-    SnapshotCheck.checked(saved(machine));
+    SnapshotCheck.validate(saved(machine));
   }
 
   private static Map<ByteString, List<KeyValue>> versions(MetaSnapshot snapshot) {

@@ -52,8 +52,8 @@ final class Legacy {
   }
 
   private static RutileException translate(RequestException failure) {
-    if (failure.kind() != Kind.UNDETERMINED && failure.getCause() instanceof PdException ofPd) {
-      return ofPd;
+    if (failure.kind() != Kind.UNDETERMINED && failure.getCause() instanceof PdException pdError) {
+      return pdError;
     }
     KvException.Kind kind =
         switch (failure.kind()) {
@@ -68,7 +68,7 @@ final class Legacy {
     return new KvException(kind, String.valueOf(failure.getMessage()), failure);
   }
 
-  static List<byte[]> copies(List<byte[]> keys) {
+  static List<byte[]> copyAll(List<byte[]> keys) {
     return keys.stream().map(byte[]::clone).toList();
   }
 

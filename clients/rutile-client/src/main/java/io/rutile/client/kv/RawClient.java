@@ -68,7 +68,7 @@ public final class RawClient {
 
   /** Returns the key-value pairs of the keys that exist. */
   public List<Pair> batchGet(List<byte[]> keys) {
-    return Legacy.pairs(plain.getAll(Legacy.copies(keys)));
+    return Legacy.pairs(plain.getAll(Legacy.copyAll(keys)));
   }
 
   /** Writes all pairs. Atomic only within a region: after any failure, some may be written. */

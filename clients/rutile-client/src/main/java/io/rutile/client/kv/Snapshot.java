@@ -27,7 +27,7 @@ public final class Snapshot {
 
   /** Returns the key-value pairs of the keys that exist, in no particular order. */
   public List<RawClient.Pair> batchGet(List<byte[]> keys) {
-    return Legacy.pairs(reader.getAll(Legacy.copies(keys)));
+    return Legacy.pairs(reader.getAll(Legacy.copyAll(keys)));
   }
 
   /**

@@ -45,7 +45,7 @@ public final class Transaction {
    * particular order.
    */
   public List<RawClient.Pair> batchGet(List<byte[]> keys) {
-    return Legacy.pairs(txn.getAll(Legacy.copies(keys)));
+    return Legacy.pairs(txn.getAll(Legacy.copyAll(keys)));
   }
 
   /**

@@ -43,12 +43,12 @@ public final class TxnClient {
   /**
    * Resolves the locks that block a read at {@code timestamp}. Backs off briefly if any remain.
    *
-   * @param passable receives the transactions that can no longer commit at or below the timestamp
+   * @param ignorableTxns receives the transactions that can no longer commit at or below the timestamp
    */
-  public void clearLocks(List<KeyError> locks, long timestamp, List<Long> passable) {
-    passable.addAll(
+  public void clearLocks(List<KeyError> locks, long timestamp, List<Long> ignorableTxns) {
+    ignorableTxns.addAll(
         Legacy.read(
-            txns.resolver().clearForRead(locks, timestamp, router.backoff(Legacy.TIMEOUT))));
+            txns.resolver().resolveForRead(locks, timestamp, router.backoff(Legacy.TIMEOUT))));
   }
 
   /**

@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  */
 final class BucketReports {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReports.class);
-  private static final long CALL_SECONDS = 10;
+  private static final long CALL_TIMEOUT_SECONDS = 10;
 
   private final LeaderTracker leaders;
-  private Map<Long, ReportBucketsRequest> waiting = new LinkedHashMap<>();
+  private Map<Long, ReportBucketsRequest> pending = new LinkedHashMap<>();
   private boolean inFlight;
 
   BucketReports(LeaderTracker leaders) {
@@ -38,34 +38,34 @@ final class BucketReports {
     ReportBucketsRequest request =
         ReportBucketsRequest.newBuilder().setRegionEpoch(epoch).setBuckets(buckets).build();
     synchronized (this) {
-      waiting.put(buckets.getRegionId(), request);
+      pending.put(buckets.getRegionId(), request);
       if (inFlight) {
         return;
       }
       inFlight = true;
     }
-    next();
+    sendPending();
   }
 
   /** Sends the pending reports, if any. */
-  private void next() {
-    Map<Long, ReportBucketsRequest> taken;
+  private void sendPending() {
+    Map<Long, ReportBucketsRequest> reports;
     synchronized (this) {
-      if (waiting.isEmpty()) {
+      if (pending.isEmpty()) {
         inFlight = false;
         return;
       }
-      taken = waiting;
-      waiting = new LinkedHashMap<>();
+      reports = pending;
+      pending = new LinkedHashMap<>();
     }
     Async.whenComplete(
         leaders
             .leader()
-            .thenAccept(members -> send(members.knownLeader(), members.clusterId(), taken)),
+            .thenAccept(members -> send(members.knownLeader(), members.clusterId(), reports)),
         (sent, failure) -> {
           if (failure != null) {
             LOG.debug("failed to report buckets to PD", failure);
-            next();
+            sendPending();
           }
         });
   }
@@ -78,7 +78,7 @@ final class BucketReports {
                 .channel(leader)
                 .newCall(
                     PDGrpc.getReportBucketsMethod(),
-                    CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)),
+                    CallOptions.DEFAULT.withDeadlineAfter(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS)),
             new StreamObserver<ReportBucketsResponse>() {
               @Override
               public void onNext(ReportBucketsResponse response) {}
@@ -86,12 +86,12 @@ final class BucketReports {
               @Override
               public void onError(Throwable reason) {
                 LOG.debug("failed to report buckets to PD", reason);
-                next();
+                sendPending();
               }
 
               @Override
               public void onCompleted() {
-                next();
+                sendPending();
               }
             });
     for (ReportBucketsRequest report : reports.values()) {

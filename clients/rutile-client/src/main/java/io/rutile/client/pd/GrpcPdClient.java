@@ -91,7 +91,7 @@ import org.jspecify.annotations.Nullable;
  * everything else runs on the channels' event loops. The caller owns the channels.
  */
 public final class GrpcPdClient implements PdClient {
-  private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * The refresh interval of the member list. It is shorter than the time needed to replace all
@@ -112,7 +112,7 @@ public final class GrpcPdClient implements PdClient {
     this.clock = clock;
     this.timer = Executors.newSingleThreadScheduledExecutor(new DaemonThreads("pd-client"));
     this.leaders = new LeaderTracker(channels, endpoints);
-    this.calls = new UnaryCalls(leaders, timer, clock, REQUEST_MAX.toNanos());
+    this.calls = new UnaryCalls(leaders, timer, clock, REQUEST_TIMEOUT.toNanos());
     this.safePoints = new SafePointCalls(calls);
     this.timestamps = new TimestampBatcher(leaders, timer);
     this.buckets = new BucketReports(leaders);
@@ -121,15 +121,15 @@ public final class GrpcPdClient implements PdClient {
   }
 
   /**
-   * Connects to a cluster, and waits up to {@code patience} for its PD leader to be found.
+   * Connects to a cluster, and waits up to {@code timeout} for its PD leader to be found.
    *
    * @param endpoints the {@code host:port} of any of PD's members
    * @throws PdException if no leader is found
    */
   public static GrpcPdClient connect(
-      ChannelPool channels, List<String> endpoints, Clock clock, Duration patience) {
+      ChannelPool channels, List<String> endpoints, Clock clock, Duration timeout) {
     GrpcPdClient client = new GrpcPdClient(channels, endpoints, clock);
-    long deadline = clock.monotonicNanos() + patience.toNanos();
+    long deadline = clock.monotonicNanos() + timeout.toNanos();
     while (true) {
       try {
         client.leaders.leader().join();
@@ -146,9 +146,9 @@ public final class GrpcPdClient implements PdClient {
   }
 
   private static void pause(ScheduledExecutorService timer) {
-    CompletableFuture<Void> later = new CompletableFuture<>();
-    timer.schedule(() -> later.complete(null), 100, TimeUnit.MILLISECONDS);
-    later.join();
+    CompletableFuture<Void> elapsed = new CompletableFuture<>();
+    timer.schedule(() -> elapsed.complete(null), 100, TimeUnit.MILLISECONDS);
+    elapsed.join();
   }
 
   @Override
@@ -307,7 +307,7 @@ public final class GrpcPdClient implements PdClient {
             header ->
                 GetRegionByIDRequest.newBuilder().setHeader(header).setRegionId(regionId).build(),
             GetRegionResponse::getHeader)
-        .thenApply(GrpcPdClient::infoOf);
+        .thenApply(GrpcPdClient::toRegionInfo);
   }
 
   @Override
@@ -325,7 +325,7 @@ public final class GrpcPdClient implements PdClient {
                     .setLimit(Math.max(limit, 0))
                     .build(),
             ScanRegionsResponse::getHeader)
-        .thenApply(GrpcPdClient::infosOf);
+        .thenApply(GrpcPdClient::toRegionInfos);
   }
 
   @Override
@@ -352,12 +352,12 @@ public final class GrpcPdClient implements PdClient {
 
   @Override
   public CompletableFuture<Long> getGcSafePoint() {
-    return safePoints.ofCluster();
+    return safePoints.clusterSafePoint();
   }
 
   @Override
   public CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints() {
-    return safePoints.ofKeyspaces();
+    return safePoints.keyspaceSafePoints();
   }
 
   @Override
@@ -367,7 +367,7 @@ public final class GrpcPdClient implements PdClient {
 
   @Override
   public CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId) {
-    return safePoints.ofKeyspace(keyspaceId);
+    return safePoints.keyspaceSafePoint(keyspaceId);
   }
 
   @Override
@@ -402,8 +402,8 @@ public final class GrpcPdClient implements PdClient {
   @Override
   public CompletableFuture<Long> updateKeyspaceServiceSafePoint(
       int keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
-    return SafePointCalls.orElse(
-        safePoints.holdKeyspace(keyspaceId, serviceId, ttlSeconds, safePoint),
+    return SafePointCalls.fallBackIfUnimplemented(
+        safePoints.updateKeyspaceServiceSafePoint(keyspaceId, serviceId, ttlSeconds, safePoint),
         () -> updateServiceGcSafePoint(serviceId, ttlSeconds, safePoint));
   }
 
@@ -414,13 +414,13 @@ public final class GrpcPdClient implements PdClient {
             .setKey(ByteString.copyFrom(key))
             .setRangeEnd(ByteString.copyFrom(end))
             .build();
-    return call(MetaStorageGrpc.getGetMethod(), header -> request, answer -> null)
+    return call(MetaStorageGrpc.getGetMethod(), header -> request, response -> null)
         .thenApply(GetResponse::getKvsList);
   }
 
   @Override
   public CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction) {
-    return call(KVGrpc.getTxnMethod(), header -> transaction, answer -> null);
+    return call(KVGrpc.getTxnMethod(), header -> transaction, response -> null);
   }
 
   @Override
@@ -430,8 +430,8 @@ public final class GrpcPdClient implements PdClient {
             .setKey(ByteString.copyFrom(key))
             .setValue(ByteString.copyFrom(value))
             .build();
-    return call(MetaStorageGrpc.getPutMethod(), header -> request, answer -> null)
-        .thenApply(answer -> null);
+    return call(MetaStorageGrpc.getPutMethod(), header -> request, response -> null)
+        .thenApply(response -> null);
   }
 
   @Override
@@ -441,8 +441,8 @@ public final class GrpcPdClient implements PdClient {
             .setKey(ByteString.copyFrom(key))
             .setRangeEnd(ByteString.copyFrom(end))
             .build();
-    return call(MetaStorageGrpc.getDeleteMethod(), header -> request, answer -> null)
-        .thenApply(answer -> null);
+    return call(MetaStorageGrpc.getDeleteMethod(), header -> request, response -> null)
+        .thenApply(response -> null);
   }
 
   @Override
@@ -524,7 +524,7 @@ public final class GrpcPdClient implements PdClient {
             header ->
                 GetRegionRequest.newBuilder().setHeader(header).setRegionKey(regionKey).build(),
             GetRegionResponse::getHeader)
-        .thenApply(GrpcPdClient::infoOf);
+        .thenApply(GrpcPdClient::toRegionInfo);
   }
 
   private <Q, A> CompletableFuture<A> call(
@@ -537,7 +537,7 @@ public final class GrpcPdClient implements PdClient {
         header);
   }
 
-  private static Optional<RegionInfo> infoOf(GetRegionResponse response) {
+  private static Optional<RegionInfo> toRegionInfo(GetRegionResponse response) {
     if (!response.hasRegion()) {
       return Optional.empty();
     }
@@ -550,7 +550,7 @@ public final class GrpcPdClient implements PdClient {
             response.hasBuckets() ? response.getBuckets() : null));
   }
 
-  private static List<RegionInfo> infosOf(ScanRegionsResponse response) {
+  private static List<RegionInfo> toRegionInfos(ScanRegionsResponse response) {
     List<RegionInfo> infos = new ArrayList<>();
     for (io.rutile.proto.pdpb.Region region : response.getRegionsList()) {
       infos.add(

@@ -30,8 +30,8 @@ final class HeartbeatStream implements RegionHeartbeats {
   private final LeaderTracker leaders;
   private final ScheduledExecutorService timer;
   private final RegionHeartbeats.Listener listener;
-  private final LogThrottle breaks;
-  private final LogThrottle rejections;
+  private final LogThrottle disconnectLog;
+  private final LogThrottle rejectionLog;
   private @Nullable Stream stream;
   private boolean closed;
 
@@ -44,8 +44,8 @@ final class HeartbeatStream implements RegionHeartbeats {
     this.leaders = leaders;
     this.timer = timer;
     this.listener = listener;
-    this.breaks = new LogThrottle(clock, LOG_INTERVAL);
-    this.rejections = new LogThrottle(clock, LOG_INTERVAL);
+    this.disconnectLog = new LogThrottle(clock, LOG_INTERVAL);
+    this.rejectionLog = new LogThrottle(clock, LOG_INTERVAL);
   }
 
   void open() {
@@ -61,13 +61,13 @@ final class HeartbeatStream implements RegionHeartbeats {
 
   @Override
   public synchronized boolean send(RegionHeartbeatRequest report) {
-    Stream open = stream;
-    if (open == null || open.requests == null || !open.requests.isReady()) {
+    Stream current = stream;
+    if (current == null || current.requests == null || !current.requests.isReady()) {
       return false;
     }
-    open.requests.onNext(
+    current.requests.onNext(
         report.toBuilder()
-            .setHeader(RequestHeader.newBuilder().setClusterId(open.clusterId))
+            .setHeader(RequestHeader.newBuilder().setClusterId(current.clusterId))
             .build());
     return true;
   }
@@ -105,7 +105,7 @@ final class HeartbeatStream implements RegionHeartbeats {
       }
       stream = null;
     }
-    long count = breaks.record();
+    long count = disconnectLog.record();
     if (count > 0) {
       LOG.atInfo()
           .addKeyValue("pd", source.leader)
@@ -118,7 +118,7 @@ final class HeartbeatStream implements RegionHeartbeats {
   }
 
   private void logRejection(PdException rejection) {
-    long count = rejections.record();
+    long count = rejectionLog.record();
     if (count > 0) {
       LOG.atWarn()
           .addKeyValue("error", rejection.getMessage())
@@ -132,7 +132,7 @@ final class HeartbeatStream implements RegionHeartbeats {
     final long clusterId;
     final String leader;
     @Nullable ClientCallStreamObserver<RegionHeartbeatRequest> requests;
-    private boolean announced;
+    private boolean listenerNotified;
 
     Stream(long clusterId, String leader) {
       this.clusterId = clusterId;
@@ -142,22 +142,22 @@ final class HeartbeatStream implements RegionHeartbeats {
     @Override
     public void beforeStart(ClientCallStreamObserver<RegionHeartbeatRequest> requestStream) {
       requests = requestStream;
-      requestStream.setOnReadyHandler(this::ready);
+      requestStream.setOnReadyHandler(this::onReady);
     }
 
     /** Notifies the listener the first time that the stream is writable. */
-    private void ready() {
-      if (!announced) {
-        announced = true;
+    private void onReady() {
+      if (!listenerNotified) {
+        listenerNotified = true;
         listener.onConnected();
       }
     }
 
     @Override
     public void onNext(RegionHeartbeatResponse response) {
-      PdException refused = UnaryCalls.errorOf(response.getHeader());
-      if (refused != null) {
-        logRejection(refused);
+      PdException error = UnaryCalls.errorOf(response.getHeader());
+      if (error != null) {
+        logRejection(error);
       } else if (response.getRegionId() != 0) {
         listener.onOrder(response);
       }

@@ -47,7 +47,7 @@ final class LeaderTracker {
   /** Stores pass PD's errors on as text, and clients recognize an outage by this prefix. */
   static final String NO_LEADER = "no leader among PD members";
 
-  private static final long DISCOVERY_MILLIS = 3_000;
+  private static final long DISCOVERY_TIMEOUT_MILLIS = 3_000;
 
   /**
    * The known members of the PD cluster.
@@ -76,7 +76,7 @@ final class LeaderTracker {
   private @Nullable String suspectFailure;
 
   /** The leader in the latest answer to a discovery. Guarded by {@code this}. */
-  private @Nullable String lastNamed;
+  private @Nullable String lastReportedLeader;
 
   LeaderTracker(ChannelPool channels, List<String> endpoints) {
     this.channels = channels;
@@ -94,15 +94,15 @@ final class LeaderTracker {
    */
   synchronized Optional<String> leaderFailure() {
     String leader = members.leader();
-    boolean leads =
-        Objects.equals(lastNamed, suspected) && (leader == null || leader.equals(suspected));
-    return leads ? Optional.ofNullable(suspectFailure) : Optional.empty();
+    boolean isBelievedLeader =
+        Objects.equals(lastReportedLeader, suspected) && (leader == null || leader.equals(suspected));
+    return isBelievedLeader ? Optional.ofNullable(suspectFailure) : Optional.empty();
   }
 
   /** Returns the cached leader, or starts a discovery if there is none. */
   CompletableFuture<Members> leader() {
-    Members known = members;
-    return known.leader() == null ? discover() : CompletableFuture.completedFuture(known);
+    Members snapshot = members;
+    return snapshot.leader() == null ? discover() : CompletableFuture.completedFuture(snapshot);
   }
 
   /**
@@ -139,18 +139,18 @@ final class LeaderTracker {
    * knew are replaced.
    */
   CompletableFuture<Members> refresh() {
-    Members known = members;
-    String leader = known.leader();
+    Members snapshot = members;
+    String leader = snapshot.leader();
     if (leader == null) {
       return discover();
     }
-    return askForMembers(leader)
+    return getMembers(leader)
         .handle((response, failure) ->
             failure == null
-                    && response.getHeader().getClusterId() == known.clusterId()
+                    && response.getHeader().getClusterId() == snapshot.clusterId()
                     && leader.equals(leaderOf(response))
                 ? CompletableFuture.completedFuture(
-                    replace(known, new Members(known.clusterId(), urlsOf(response), leader)))
+                    replace(snapshot, new Members(snapshot.clusterId(), urlsOf(response), leader)))
                 : discover())
         .thenCompose(Function.identity());
   }
@@ -176,12 +176,12 @@ final class LeaderTracker {
     return List.copyOf(byAddress.values());
   }
 
-  private CompletableFuture<GetMembersResponse> askForMembers(String url) {
+  private CompletableFuture<GetMembersResponse> getMembers(String url) {
     Channel member =
         channel(url); // Set the deadline after creating the channel. The first channel loads gRPC's
     // classes, which must not use up the deadline.
     CallOptions options =
-        CallOptions.DEFAULT.withDeadlineAfter(DISCOVERY_MILLIS, TimeUnit.MILLISECONDS);
+        CallOptions.DEFAULT.withDeadlineAfter(DISCOVERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     return Futures.of(
         ClientCalls.futureUnaryCall(
             member.newCall(PDGrpc.getGetMembersMethod(), options),
@@ -198,15 +198,15 @@ final class LeaderTracker {
 
   /** Asks the members for the leader. Fails with UNAVAILABLE if none names one. */
   CompletableFuture<Members> discover() {
-    CompletableFuture<Members> mine = new CompletableFuture<>();
-    CompletableFuture<Members> running = discovery.compareAndExchange(null, mine);
-    if (running != null) {
-      return running;
+    CompletableFuture<Members> result = new CompletableFuture<>();
+    CompletableFuture<Members> inFlight = discovery.compareAndExchange(null, result);
+    if (inFlight != null) {
+      return inFlight;
     }
     List<String> urls = union(members.urls(), endpoints);
-    Discovery started = new Discovery(urls, mine);
-    urls.forEach(started::ask);
-    return mine;
+    Discovery started = new Discovery(urls, result);
+    urls.forEach(started::query);
+    return result;
   }
 
   /** One round of GetMembers requests to all addresses. State is guarded by the tracker. */
@@ -216,12 +216,12 @@ final class LeaderTracker {
     private final List<String> failures = new ArrayList<>();
 
     /** The leader that failed last, if a member still names it. */
-    private @Nullable String doubtful;
+    private @Nullable String suspectedLeader;
 
     private @Nullable String leader;
     private boolean memberAnswered;
     private boolean denied;
-    private int foreign;
+    private int wrongClusterCount;
     private boolean ended;
 
     Discovery(List<String> urls, CompletableFuture<Members> result) {
@@ -229,9 +229,9 @@ final class LeaderTracker {
       this.result = result;
     }
 
-    void ask(String url) {
+    void query(String url) {
       Async.whenComplete(
-          askForMembers(url),
+          getMembers(url),
           (response, failure) -> {
             if (failure == null) {
               onResponse(url, response);
@@ -245,7 +245,7 @@ final class LeaderTracker {
     private void onFailure(String url, Throwable failure) {
       synchronized (LeaderTracker.this) {
         denied |= UnaryCalls.toPdException(failure).kind() == Kind.PERMISSION_DENIED;
-        foreign += WrongServerException.caused(failure) ? 1 : 0;
+        wrongClusterCount += WrongServerException.isCauseOf(failure) ? 1 : 0;
         String reason = url + ": " + CallFailures.describe(failure);
         failures.add(reason);
         if (url.equals(suspected)) {
@@ -264,11 +264,11 @@ final class LeaderTracker {
           return;
         }
         if (expected == 0 || expected == clusterId) {
-          learn(url, clusterId, response);
+          recordResponse(url, clusterId, response);
           return;
         }
         mismatch = "cluster ID mismatch: expected " + expected + ", reached " + clusterId;
-        foreign++;
+        wrongClusterCount++;
         failures.add(url + ": " + mismatch);
       }
       channels.onWrongServer(target(url), mismatch);
@@ -278,30 +278,30 @@ final class LeaderTracker {
      * Records a member's response. Its member list may be stale, so addresses are only added;
      * {@link #refresh} removes obsolete ones.
      */
-    private void learn(String url, long clusterId, GetMembersResponse response) {
+    private void recordResponse(String url, long clusterId, GetMembersResponse response) {
       memberAnswered = true;
-      String named = leaderOf(response);
+      String reportedLeader = leaderOf(response);
       String current = members.leader();
-      lastNamed = named;
+      lastReportedLeader = reportedLeader;
       if (url.equals(suspected)) {
         suspectFailure = null;
       }
-      if (named == null) {
+      if (reportedLeader == null) {
         failures.add(url + ": knows no leader");
-      } else if (named.equals(suspected)) {
-        doubtful = named;
-        failures.add(url + ": reports leader " + named + ", which failed");
+      } else if (reportedLeader.equals(suspected)) {
+        suspectedLeader = reportedLeader;
+        failures.add(url + ": reports leader " + reportedLeader + ", which failed");
       } else if (leader == null) {
-        leader = named;
-        current = named;
+        leader = reportedLeader;
+        current = reportedLeader;
       }
       if (ended && current == null) {
-        current = named;
+        current = reportedLeader;
       }
       // Only a response that names a leader binds the client to a cluster ID.
       members =
           new Members(
-              named == null ? members.clusterId() : clusterId,
+              reportedLeader == null ? members.clusterId() : clusterId,
               union(urlsOf(response), members.urls()),
               current);
     }
@@ -310,13 +310,13 @@ final class LeaderTracker {
       Members found;
       PdException failure = null;
       synchronized (LeaderTracker.this) {
-        int awaited = memberAnswered || denied ? urls.size() / 2 + 1 : urls.size();
-        if (ended || (leader == null && failures.size() < awaited)) {
+        int requiredResponses = memberAnswered || denied ? urls.size() / 2 + 1 : urls.size();
+        if (ended || (leader == null && failures.size() < requiredResponses)) {
           return;
         }
         ended = true;
         found =
-            new Members(members.clusterId(), members.urls(), leader != null ? leader : doubtful);
+            new Members(members.clusterId(), members.urls(), leader != null ? leader : suspectedLeader);
         if (found.leader() != null) {
           members = found;
         } else {
@@ -332,7 +332,7 @@ final class LeaderTracker {
     }
 
     private PdException failure() {
-      if (denied || foreign == urls.size()) {
+      if (denied || wrongClusterCount == urls.size()) {
         return new PdException(
             denied ? Kind.PERMISSION_DENIED : Kind.CLUSTER_ID_MISMATCH,
             String.join(", ", failures));

@@ -133,8 +133,8 @@ public interface PdClient extends AutoCloseable {
    */
   default CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId) {
     return keyspaceGcSafePoints()
-        .thenCompose(own -> {
-          Long safePoint = own.get(keyspaceId);
+        .thenCompose(byKeyspace -> {
+          Long safePoint = byKeyspace.get(keyspaceId);
           return safePoint == null
               ? getGcSafePoint()
               : CompletableFuture.completedFuture(safePoint);

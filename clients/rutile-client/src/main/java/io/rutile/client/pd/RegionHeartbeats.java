@@ -22,7 +22,7 @@ public interface RegionHeartbeats extends AutoCloseable {
   /** Called by an RPC thread, one call at a time; must not block. */
   interface Listener {
     /** Receives an operator step: a {@code region_id}, its epoch and one kind of change. */
-    void onOrder(RegionHeartbeatResponse order);
+    void onOrder(RegionHeartbeatResponse command);
 
     /** Called on each new connection to a leader, which may have none of the earlier heartbeats. */
     void onConnected();

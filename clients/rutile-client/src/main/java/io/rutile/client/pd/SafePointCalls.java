@@ -41,9 +41,9 @@ final class SafePointCalls {
     return RequestHeader.newBuilder().setClusterId(clusterId).build();
   }
 
-  CompletableFuture<Long> ofCluster() {
-    return orElse(
-        state(GetGCStateRequest.getDefaultInstance()),
+  CompletableFuture<Long> clusterSafePoint() {
+    return fallBackIfUnimplemented(
+        safePointFromGcState(GetGCStateRequest.getDefaultInstance()),
         () ->
             calls
                 .call(
@@ -54,19 +54,19 @@ final class SafePointCalls {
   }
 
   /** Returns the keyspace's safe point if it has keyspace-level GC, and otherwise the cluster's. */
-  CompletableFuture<Long> ofKeyspace(int keyspaceId) {
+  CompletableFuture<Long> keyspaceSafePoint(int keyspaceId) {
     GetGCStateRequest scoped =
         GetGCStateRequest.newBuilder()
             .setKeyspaceScope(KeyspaceScope.newBuilder().setKeyspaceId(keyspaceId))
             .build();
-    return orElse(
-        state(scoped),
+    return fallBackIfUnimplemented(
+        safePointFromGcState(scoped),
         () ->
-            orElse(safePointV2(keyspaceId), () -> completedFuture(0L))
-                .thenCompose(own -> own == 0 ? ofCluster() : completedFuture(own)));
+            fallBackIfUnimplemented(safePointV2(keyspaceId), () -> completedFuture(0L))
+                .thenCompose(safePoint -> safePoint == 0 ? clusterSafePoint() : completedFuture(safePoint)));
   }
 
-  private CompletableFuture<Long> state(GetGCStateRequest scope) {
+  private CompletableFuture<Long> safePointFromGcState(GetGCStateRequest scope) {
     return calls
         .call(
             PDGrpc.getGetGCStateMethod(),
@@ -89,8 +89,8 @@ final class SafePointCalls {
   }
 
   /** Returns the safe points of the keyspaces with keyspace-level GC. PD 6.5 has none. */
-  CompletableFuture<Map<Integer, Long>> ofKeyspaces() {
-    return orElse(orElse(states(), this::safePointsV2), () -> completedFuture(Map.of()));
+  CompletableFuture<Map<Integer, Long>> keyspaceSafePoints() {
+    return fallBackIfUnimplemented(fallBackIfUnimplemented(safePointsFromGcStates(), this::safePointsV2), () -> completedFuture(Map.of()));
   }
 
   CompletableFuture<GetAllKeyspacesGCStatesResponse> allStates(boolean withBarriers) {
@@ -105,14 +105,14 @@ final class SafePointCalls {
         GetAllKeyspacesGCStatesResponse::getHeader);
   }
 
-  private CompletableFuture<Map<Integer, Long>> states() {
+  private CompletableFuture<Map<Integer, Long>> safePointsFromGcStates() {
     return allStates(false)
         .thenApply(response ->
             response.getGcStatesList().stream()
                 .filter(GCState::getIsKeyspaceLevelGc)
                 .collect(
                     Collectors.toMap(
-                        state -> state.getKeyspaceScope().getKeyspaceId(),
+                        safePointFromGcState -> safePointFromGcState.getKeyspaceScope().getKeyspaceId(),
                         GCState::getGcSafePoint)));
   }
 
@@ -128,7 +128,7 @@ final class SafePointCalls {
                     Collectors.toMap(GCSafePointV2::getKeyspaceId, GCSafePointV2::getGcSafePoint)));
   }
 
-  CompletableFuture<Long> holdKeyspace(
+  CompletableFuture<Long> updateKeyspaceServiceSafePoint(
       int keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
     return calls
         .call(
@@ -145,9 +145,9 @@ final class SafePointCalls {
         .thenApply(UpdateServiceSafePointV2Response::getMinSafePoint);
   }
 
-  static <T> CompletableFuture<T> orElse(
-      CompletableFuture<T> answer, Supplier<CompletableFuture<T>> fallback) {
-    return answer.exceptionallyCompose(failure ->
+  static <T> CompletableFuture<T> fallBackIfUnimplemented(
+      CompletableFuture<T> result, Supplier<CompletableFuture<T>> fallback) {
+    return result.exceptionallyCompose(failure ->
         UnaryCalls.toPdException(UnaryCalls.unwrap(failure)).kind()
                 == PdException.Kind.UNIMPLEMENTED
             ? fallback.get()

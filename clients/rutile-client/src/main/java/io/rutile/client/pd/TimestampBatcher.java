@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * trip at any load, and every timestamp is allocated after its caller asked for it.
  *
  * <p>When the stream breaks, the callers in flight are requeued; any timestamps lost with it are
- * never used. Callers fail once no leader has answered for {@link #TRIES_MAX} attempts.
+ * never used. Callers fail once no leader has answered for {@link #MAX_ATTEMPTS} attempts.
  *
  * <p>State is guarded by {@code this}; waiters are completed outside the lock.
  */
 final class TimestampBatcher {
-  private static final int BATCH_MAX = 10_000;
-  private static final int TRIES_MAX = 100;
+  private static final int MAX_BATCH_SIZE = 10_000;
+  private static final int MAX_ATTEMPTS = 100;
 
   /** The backoff before each retry. The last value repeats. */
   private static final long[] RETRY_MILLIS = {1, 10, 20, 40, 100};
@@ -40,7 +40,7 @@ final class TimestampBatcher {
   /** How often a pending request is checked, and after how many checks it counts as stalled. */
   private static final long STALL_CHECK_MILLIS = 250;
 
-  private static final int STALL_CHECKS_MAX = 3;
+  private static final int MAX_STALL_CHECKS = 3;
 
   private record Waiter(int count, CompletableFuture<Long> result) {}
 
@@ -70,18 +70,18 @@ final class TimestampBatcher {
    * slow.
    */
   private void checkForStall() {
-    Stream late;
+    Stream stalled;
     synchronized (this) {
-      if (inFlight.isEmpty() || stream == null || ++stallChecks < STALL_CHECKS_MAX) {
+      if (inFlight.isEmpty() || stream == null || ++stallChecks < MAX_STALL_CHECKS) {
         return;
       }
-      late = stream;
+      stalled = stream;
     }
     Async.thenAccept(
         leaders.discover(),
         members -> {
-          if (!late.leader.equals(members.leader())) {
-            late.requests().cancel("the PD leader has changed", null);
+          if (!stalled.leader.equals(members.leader())) {
+            stalled.requests().cancel("the PD leader has changed", null);
           }
         });
   }
@@ -96,7 +96,7 @@ final class TimestampBatcher {
         return CompletableFuture.failedFuture(new PdException(Kind.CLOSED, "client is closed"));
       }
       waiting.add(new Waiter(count, result));
-      pump();
+      maybeSendBatch();
     }
     return result;
   }
@@ -115,7 +115,7 @@ final class TimestampBatcher {
   }
 
   /** Sends the next request if none is in flight. Called with the lock held. */
-  private void pump() {
+  private void maybeSendBatch() {
     if (!inFlight.isEmpty() || waiting.isEmpty() || closed) {
       return;
     }
@@ -126,7 +126,7 @@ final class TimestampBatcher {
     List<Waiter> batch = new ArrayList<>();
     int count = 0;
     while (!waiting.isEmpty()
-        && (batch.isEmpty() || count + waiting.element().count() <= BATCH_MAX)) {
+        && (batch.isEmpty() || count + waiting.element().count() <= MAX_BATCH_SIZE)) {
       Waiter waiter = waiting.remove();
       batch.add(waiter);
       count += waiter.count();
@@ -170,7 +170,7 @@ final class TimestampBatcher {
         return;
       }
       stream = opened;
-      pump();
+      maybeSendBatch();
     }
   }
 
@@ -183,7 +183,7 @@ final class TimestampBatcher {
       served = inFlight;
       inFlight = List.of();
       failures = 0;
-      pump();
+      maybeSendBatch();
     }
     long last =
         TimeStamp.compose(
@@ -215,23 +215,23 @@ final class TimestampBatcher {
         waiting.addFirst(inFlight.get(i));
       }
       inFlight = List.of();
-      if (permanent || ++failures >= TRIES_MAX) {
+      if (permanent || ++failures >= MAX_ATTEMPTS) {
         failures = 0;
         abandoned = takeAll();
       } else if (!waiting.isEmpty()) {
         connecting = true; // Prevents other connection attempts until the timer fires.
-        int pause = Math.min(failures, RETRY_MILLIS.length) - 1;
-        timer.schedule(this::reconnect, RETRY_MILLIS[pause], TimeUnit.MILLISECONDS);
+        int backoffIndex = Math.min(failures, RETRY_MILLIS.length) - 1;
+        timer.schedule(this::reconnect, RETRY_MILLIS[backoffIndex], TimeUnit.MILLISECONDS);
       }
     }
-    fail(abandoned, permanent ? error : outage(error));
+    fail(abandoned, permanent ? error : toNoLeaderException(error));
   }
 
   /**
    * Adds the {@link LeaderTracker#NO_LEADER} prefix if it is missing, so that discovery and stream
    * failures are reported alike.
    */
-  private static PdException outage(PdException last) {
+  private static PdException toNoLeaderException(PdException last) {
     String message = String.valueOf(last.getMessage());
     return message.startsWith(LeaderTracker.NO_LEADER)
         ? last
@@ -240,7 +240,7 @@ final class TimestampBatcher {
 
   private synchronized void reconnect() {
     connecting = false;
-    pump();
+    maybeSendBatch();
   }
 
   private List<Waiter> takeAll() {

@@ -20,23 +20,23 @@ import org.jspecify.annotations.Nullable;
  * RPC that is sent through here must be safe to retry.
  */
 final class UnaryCalls {
-  private static final long ATTEMPT_MILLIS = 3_000;
+  private static final long ATTEMPT_TIMEOUT_MILLIS = 3_000;
   private static final long RETRY_MILLIS = 100;
 
   private final LeaderTracker leaders;
   private final ScheduledExecutorService timer;
   private final Clock clock;
-  private final long limitNanos;
+  private final long timeoutNanos;
 
   /**
-   * @param limitNanos the timeout of a request, including retries
+   * @param timeoutNanos the timeout of a request, including retries
    */
-  UnaryCalls(LeaderTracker leaders, ScheduledExecutorService timer, Clock clock, long limitNanos) {
+  UnaryCalls(LeaderTracker leaders, ScheduledExecutorService timer, Clock clock, long timeoutNanos) {
 
     this.leaders = leaders;
     this.timer = timer;
     this.clock = clock;
-    this.limitNanos = limitNanos;
+    this.timeoutNanos = timeoutNanos;
   }
 
   /**
@@ -50,7 +50,7 @@ final class UnaryCalls {
       Function<Long, Q> request,
       Function<A, @Nullable ResponseHeader> header) {
     CompletableFuture<A> result = new CompletableFuture<>();
-    new Attempt<>(method, request, header, result, clock.monotonicNanos() + limitNanos).run();
+    new Attempt<>(method, request, header, result, clock.monotonicNanos() + timeoutNanos).run();
     return result;
   }
 
@@ -86,7 +86,7 @@ final class UnaryCalls {
     }
 
     private void send(long clusterId, String leader) {
-      CompletableFuture<A> answer =
+      CompletableFuture<A> future =
           Futures.of(
               ClientCalls.futureUnaryCall(
                   leaders
@@ -94,25 +94,25 @@ final class UnaryCalls {
                       .newCall(
                           method,
                           CallOptions.DEFAULT.withDeadlineAfter(
-                              ATTEMPT_MILLIS, TimeUnit.MILLISECONDS)),
+                              ATTEMPT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),
                   request.apply(clusterId)));
       Async.whenComplete(
-          answer,
+          future,
           (response, failure) -> {
             if (failure != null) {
-              failed(leader, unwrap(failure));
+              onFailure(leader, unwrap(failure));
               return;
             }
-            PdException refused = errorOf(header.apply(response));
-            if (refused == null) {
+            PdException error = errorOf(header.apply(response));
+            if (error == null) {
               result.complete(response);
             } else {
-              result.completeExceptionally(refused);
+              result.completeExceptionally(error);
             }
           });
     }
 
-    private void failed(String leader, Throwable failure) {
+    private void onFailure(String leader, Throwable failure) {
       if (LeaderTracker.leaderMayHaveMoved(failure)) {
         leaders.suspect(leader);
         retryOrFail(failure);
@@ -123,7 +123,7 @@ final class UnaryCalls {
 
     private void retryOrFail(Throwable failure) {
       boolean permanent =
-          failure instanceof PdException refused && refused.kind() != Kind.UNAVAILABLE;
+          failure instanceof PdException error && error.kind() != Kind.UNAVAILABLE;
       if (permanent || timer.isShutdown() || clock.monotonicNanos() >= deadlineNanos) {
         result.completeExceptionally(toPdException(failure));
       } else {
@@ -139,8 +139,8 @@ final class UnaryCalls {
   }
 
   static PdException toPdException(Throwable failure) {
-    if (failure instanceof PdException already) {
-      return already;
+    if (failure instanceof PdException e) {
+      return e;
     }
     if (failure instanceof StatusRuntimeException status) {
       String text = status.getStatus().getCode() + ": " + status.getStatus().getDescription();

@@ -56,7 +56,7 @@ class TimestampOutageTest {
         .cause()
         .isInstanceOf(PdException.class)
         .satisfies(error ->
-            assertThat(RequestException.refusal(String.valueOf(error.getMessage())).kind())
+            assertThat(RequestException.fromStoreError(String.valueOf(error.getMessage())).kind())
                 .as(error.getMessage())
                 .isEqualTo(RequestException.Kind.TIMEOUT));
   }

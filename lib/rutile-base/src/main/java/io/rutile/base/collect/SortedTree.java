@@ -73,7 +73,7 @@ public final class SortedTree<V> {
   }
 
   public @Nullable V get(byte[] key) {
-    Node<V> node = node(key);
+    Node<V> node = findNode(key);
     return node == null ? null : node.value;
   }
 
@@ -81,23 +81,23 @@ public final class SortedTree<V> {
   public @Nullable V get(long key) {
     Node<V> node = root;
     while (node != null) {
-      int order = Long.compareUnsigned(key, Numbers.getLong(node.key, 0));
-      if (order == 0) {
+      int cmp = Long.compareUnsigned(key, Numbers.getLong(node.key, 0));
+      if (cmp == 0) {
         return node.value;
       }
-      node = order < 0 ? node.left : node.right;
+      node = cmp < 0 ? node.left : node.right;
     }
     return null;
   }
 
-  private @Nullable Node<V> node(byte[] key) {
+  private @Nullable Node<V> findNode(byte[] key) {
     Node<V> node = root;
     while (node != null) {
-      int order = Arrays.compareUnsigned(key, node.key);
-      if (order == 0) {
+      int cmp = Arrays.compareUnsigned(key, node.key);
+      if (cmp == 0) {
         return node;
       }
-      node = order < 0 ? node.left : node.right;
+      node = cmp < 0 ? node.left : node.right;
     }
     return null;
   }
@@ -114,10 +114,10 @@ public final class SortedTree<V> {
   /** Removes the keys in [start, end). An empty end means unbounded. */
   public SortedTree<V> removeRange(byte[] start, byte[] end) {
     SortedTree<V> tree = this;
-    for (Node<V> at = atOrAfter(start);
-        at != null && (end.length == 0 || Arrays.compareUnsigned(at.key, end) < 0);
-        at = after(at.key)) {
-      tree = tree.remove(at.key);
+    for (Node<V> node = ceilingEntry(start);
+        node != null && (end.length == 0 || Arrays.compareUnsigned(node.key, end) < 0);
+        node = higherEntry(node.key)) {
+      tree = tree.remove(node.key);
     }
     return tree;
   }
@@ -166,7 +166,7 @@ public final class SortedTree<V> {
     if (node == null) {
       return;
     }
-    Node<V> counterpart = other.node(node.key);
+    Node<V> counterpart = other.findNode(node.key);
     if (counterpart == node) {
       return;
     }
@@ -193,18 +193,18 @@ public final class SortedTree<V> {
   }
 
   /** The entry with the given zero-based rank. */
-  public Node<V> at(int rank) {
+  public Node<V> getByRank(int rank) {
     int remaining = rank;
     Node<V> node = root;
     while (node != null) {
-      int before = size(node.left);
-      if (remaining == before) {
+      int leftSize = size(node.left);
+      if (remaining == leftSize) {
         return node;
       }
-      if (remaining < before) {
+      if (remaining < leftSize) {
         node = node.left;
       } else {
-        remaining -= before + 1;
+        remaining -= leftSize + 1;
         node = node.right;
       }
     }
@@ -213,7 +213,7 @@ public final class SortedTree<V> {
 
   /** Whether there is a key in [start, end); an empty end means no bound. */
   public boolean hasKeyIn(byte[] start, byte[] end) {
-    Node<V> first = atOrAfter(start);
+    Node<V> first = ceilingEntry(start);
     return first != null && Bytes.inRange(first.key, start, end);
   }
 
@@ -233,28 +233,28 @@ public final class SortedTree<V> {
     return node;
   }
 
-  public @Nullable Node<V> atOrAfter(byte[] key) {
+  public @Nullable Node<V> ceilingEntry(byte[] key) {
     return findHigher(key, true);
   }
 
-  public @Nullable Node<V> after(byte[] key) {
+  public @Nullable Node<V> higherEntry(byte[] key) {
     return findHigher(key, false);
   }
 
-  public @Nullable Node<V> atOrBefore(byte[] key) {
+  public @Nullable Node<V> floorEntry(byte[] key) {
     return findLower(key, true);
   }
 
-  public @Nullable Node<V> before(byte[] key) {
+  public @Nullable Node<V> lowerEntry(byte[] key) {
     return findLower(key, false);
   }
 
-  private @Nullable Node<V> findHigher(byte[] key, boolean orEqual) {
+  private @Nullable Node<V> findHigher(byte[] key, boolean inclusive) {
     Node<V> found = null;
     Node<V> node = root;
     while (node != null) {
-      int order = Arrays.compareUnsigned(key, node.key);
-      if (order < 0 || (order == 0 && orEqual)) {
+      int cmp = Arrays.compareUnsigned(key, node.key);
+      if (cmp < 0 || (cmp == 0 && inclusive)) {
         found = node;
         node = node.left;
       } else {
@@ -264,12 +264,12 @@ public final class SortedTree<V> {
     return found;
   }
 
-  private @Nullable Node<V> findLower(byte[] key, boolean orEqual) {
+  private @Nullable Node<V> findLower(byte[] key, boolean inclusive) {
     Node<V> found = null;
     Node<V> node = root;
     while (node != null) {
-      int order = Arrays.compareUnsigned(key, node.key);
-      if (order > 0 || (order == 0 && orEqual)) {
+      int cmp = Arrays.compareUnsigned(key, node.key);
+      if (cmp > 0 || (cmp == 0 && inclusive)) {
         found = node;
         node = node.right;
       } else {
@@ -291,27 +291,27 @@ public final class SortedTree<V> {
     if (node == null) {
       return new Node<>(key, value, null, null);
     }
-    int order = Arrays.compareUnsigned(key, node.key);
-    if (order == 0) {
+    int cmp = Arrays.compareUnsigned(key, node.key);
+    if (cmp == 0) {
       return new Node<>(key, value, node.left, node.right);
     }
-    return order < 0
-        ? balanced(node, put(node.left, key, value), node.right)
-        : balanced(node, node.left, put(node.right, key, value));
+    return cmp < 0
+        ? rebalance(node, put(node.left, key, value), node.right)
+        : rebalance(node, node.left, put(node.right, key, value));
   }
 
   private static <V> @Nullable Node<V> remove(@Nullable Node<V> node, byte[] key) {
     if (node == null) {
       return null;
     }
-    int order = Arrays.compareUnsigned(key, node.key);
-    if (order < 0) {
+    int cmp = Arrays.compareUnsigned(key, node.key);
+    if (cmp < 0) {
       Node<V> left = remove(node.left, key);
-      return left == node.left ? node : balanced(node, left, node.right);
+      return left == node.left ? node : rebalance(node, left, node.right);
     }
-    if (order > 0) {
+    if (cmp > 0) {
       Node<V> right = remove(node.right, key);
-      return right == node.right ? node : balanced(node, node.left, right);
+      return right == node.right ? node : rebalance(node, node.left, right);
     }
     if (node.left == null) {
       return node.right;
@@ -323,11 +323,11 @@ public final class SortedTree<V> {
     while (successor.left != null) {
       successor = successor.left;
     }
-    return balanced(successor, node.left, remove(node.right, successor.key));
+    return rebalance(successor, node.left, remove(node.right, successor.key));
   }
 
-  /** Joins two subtrees under the entry of {@code at}. Their heights must differ by at most two. */
-  private static <V> Node<V> balanced(Node<V> at, @Nullable Node<V> left, @Nullable Node<V> right) {
+  /** Joins two subtrees under the entry of {@code getByRank}. Their heights must differ by at most two. */
+  private static <V> Node<V> rebalance(Node<V> parent, @Nullable Node<V> left, @Nullable Node<V> right) {
     if (left != null && left.height > height(right) + 1) {
       Node<V> inner = left.right;
       if (inner != null && inner.height > height(left.left)) {
@@ -335,10 +335,10 @@ public final class SortedTree<V> {
             inner.key,
             inner.value,
             new Node<>(left.key, left.value, left.left, inner.left),
-            new Node<>(at.key, at.value, inner.right, right));
+            new Node<>(parent.key, parent.value, inner.right, right));
       }
       return new Node<>(
-          left.key, left.value, left.left, new Node<>(at.key, at.value, left.right, right));
+          left.key, left.value, left.left, new Node<>(parent.key, parent.value, left.right, right));
     }
     if (right != null && right.height > height(left) + 1) {
       Node<V> inner = right.left;
@@ -346,12 +346,12 @@ public final class SortedTree<V> {
         return new Node<>(
             inner.key,
             inner.value,
-            new Node<>(at.key, at.value, left, inner.left),
+            new Node<>(parent.key, parent.value, left, inner.left),
             new Node<>(right.key, right.value, inner.right, right.right));
       }
       return new Node<>(
-          right.key, right.value, new Node<>(at.key, at.value, left, right.left), right.right);
+          right.key, right.value, new Node<>(parent.key, parent.value, left, right.left), right.right);
     }
-    return new Node<>(at.key, at.value, left, right);
+    return new Node<>(parent.key, parent.value, left, right);
   }
 }

@@ -34,7 +34,7 @@ public final class ConfigFile {
       String text = Directories.mayExist(file) ? Files.readString(file) : "";
       String edited = edit(file.toString(), text, values);
       check.accept(edited);
-      AtomicFile.replace(file, draft -> Files.writeString(draft, edited));
+      AtomicFile.replace(file, tempFile -> Files.writeString(tempFile, edited));
     } catch (IOException e) {
       throw new ConfigException(file + ": cannot be written: " + Causes.describe(e, file));
     }
@@ -58,7 +58,7 @@ public final class ConfigFile {
 
   private static TomlParseResult parse(String source, String text) {
     TomlParseResult toml =
-        TomlText.parse(text).orElseThrow(() -> new ConfigException(TomlText.unreadable(source)));
+        TomlText.parse(text).orElseThrow(() -> new ConfigException(TomlText.parseFailureMessage(source)));
     if (toml.hasErrors()) {
       TomlParseError error = toml.errors().getFirst();
       throw new ConfigException(source + ":" + error.position().line() + ": " + error.getMessage());

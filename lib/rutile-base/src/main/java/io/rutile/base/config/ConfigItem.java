@@ -16,7 +16,7 @@ public record ConfigItem(
     String key, String about, String allowed, @Nullable String defaultValue, boolean online) {
 
   static ConfigItem of(Item item) {
-    Object initial = item.declared().derived() ? null : item.initial();
+    Object initial = item.declared().derived() ? null : item.defaultValue();
     return new ConfigItem(
         item.key(),
         item.declared().about(),

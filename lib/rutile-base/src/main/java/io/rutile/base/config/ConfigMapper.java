@@ -50,7 +50,7 @@ public final class ConfigMapper<T extends Record> {
       }
     }
     for (OtherKeys.Entry other : others.entries()) {
-      if (items.containsKey(other.key()) || other.renamed() && !items.containsKey(other.note())) {
+      if (items.containsKey(other.key()) || other.isRenamed() && !items.containsKey(other.note())) {
         throw new IllegalArgumentException(
             "key is already a setting, or is an alias of an unknown setting: " + other.key());
       }
@@ -72,12 +72,12 @@ public final class ConfigMapper<T extends Record> {
     return draft(defaults(), Set.of());
   }
 
-  private Draft<T> draft(T config, Set<String> set) {
-    Set<String> open = new HashSet<>();
+  private Draft<T> draft(T config, Set<String> explicitKeys) {
+    Set<String> pendingKeys = new HashSet<>();
     items.values().stream()
-        .filter(item -> item.declared().derived() && !set.contains(item.key()))
-        .forEach(item -> open.add(item.key()));
-    return new Draft<>(this, config, open);
+        .filter(item -> item.declared().derived() && !explicitKeys.contains(item.key()))
+        .forEach(item -> pendingKeys.add(item.key()));
+    return new Draft<>(this, config, pendingKeys);
   }
 
   /**
@@ -87,8 +87,8 @@ public final class ConfigMapper<T extends Record> {
    */
   public Draft<T> read(Path file) {
     List<String> unknown = new ArrayList<>();
-    Draft<T> config = parse(file.toString(), text(file), unknown, line -> {});
-    return known(config, unknown);
+    Draft<T> config = parse(file.toString(), readFile(file), unknown, line -> {});
+    return requireNoUnknownKeys(config, unknown);
   }
 
   /**
@@ -97,10 +97,10 @@ public final class ConfigMapper<T extends Record> {
    * @param warnings receives the warnings about unknown keys and settings that have no effect
    */
   public Draft<T> read(Path file, Consumer<String> warnings) {
-    return parse(file.toString(), text(file), warnings);
+    return parse(file.toString(), readFile(file), warnings);
   }
 
-  private static String text(Path file) {
+  private static String readFile(Path file) {
     String toml;
     try {
       toml = Files.readString(file);
@@ -121,10 +121,10 @@ public final class ConfigMapper<T extends Record> {
    */
   public T parse(String source, String toml) {
     List<String> unknown = new ArrayList<>();
-    return known(parse(source, toml, unknown, line -> {}), unknown).config();
+    return requireNoUnknownKeys(parse(source, toml, unknown, line -> {}), unknown).config();
   }
 
-  private static <T extends Record> Draft<T> known(Draft<T> config, List<String> unknown) {
+  private static <T extends Record> Draft<T> requireNoUnknownKeys(Draft<T> config, List<String> unknown) {
     if (!unknown.isEmpty()) {
       throw new ConfigException(unknown);
     }
@@ -140,12 +140,12 @@ public final class ConfigMapper<T extends Record> {
   }
 
   private Draft<T> parse(
-      String source, String toml, List<String> unknown, Consumer<String> withoutEffect) {
+      String source, String toml, List<String> unknown, Consumer<String> ignoredSettings) {
     TomlReader reader = new TomlReader(source, items, others);
     T config = type.cast(reader.read(toml, root));
     unknown.addAll(reader.unknown());
-    reader.withoutEffect().forEach(withoutEffect);
-    return draft(config, reader.set());
+    reader.ignoredSettings().forEach(ignoredSettings);
+    return draft(config, reader.explicitKeys());
   }
 
   /**
@@ -163,9 +163,9 @@ public final class ConfigMapper<T extends Record> {
     Object changed =
         root.create(
             parsed,
-            (schema, refused) -> {
+            (schema, e) -> {
               throw new ConfigException(
-                  Objects.requireNonNullElse(refused.getMessage(), "refused"));
+                  Objects.requireNonNullElse(e.getMessage(), "refused"));
             });
     return type.cast(changed);
   }
@@ -194,12 +194,12 @@ public final class ConfigMapper<T extends Record> {
       String key, String text, Map<String, @Nullable Object> parsed, List<String> problems) {
     Item item = items.get(key);
     OtherKeys.Entry other = item == null ? others.find(key) : null;
-    if (other != null && !other.renamed()) {
+    if (other != null && !other.isRenamed()) {
       problems.add(key + " has no effect: " + other.note());
       return;
     }
     if (item == null) {
-      String nearest = Nearest.to(key, items.keySet());
+      String nearest = SpellingSuggestions.closestMatch(key, items.keySet());
       problems.add(
           "unknown setting " + key + (nearest == null ? "" : "; did you mean " + nearest + "?"));
       return;
@@ -214,15 +214,15 @@ public final class ConfigMapper<T extends Record> {
 
   /** The configuration as maps, lists and scalars, for JSON. Sizes and durations become strings. */
   public Map<String, @Nullable Object> tree(T config) {
-    return tree(config, ConfigMapper::shown);
+    return tree(config, ConfigMapper::toDisplayValue);
   }
 
   /**
    * The configuration as nested maps, one per section.
    *
-   * @param shown converts each value for display
+   * @param formatter converts each value for display
    */
-  public Map<String, @Nullable Object> tree(T config, UnaryOperator<@Nullable Object> shown) {
+  public Map<String, @Nullable Object> tree(T config, UnaryOperator<@Nullable Object> formatter) {
     Map<String, @Nullable Object> tree = new LinkedHashMap<>();
     values(config)
         .forEach((key, value) -> {
@@ -231,21 +231,21 @@ public final class ConfigMapper<T extends Record> {
           for (int i = 0; i < path.length - 1; i++) {
             section = section(section, path[i]);
           }
-          section.put(path[path.length - 1], shown.apply(value));
+          section.put(path[path.length - 1], formatter.apply(value));
         });
     return tree;
   }
 
   @SuppressWarnings("unchecked") // Only this method inserts sections.
   private static Map<String, @Nullable Object> section(
-      Map<String, @Nullable Object> within, String name) {
+      Map<String, @Nullable Object> parent, String name) {
     return (Map<String, @Nullable Object>)
         Objects.requireNonNull(
-            within.computeIfAbsent(name, none -> new LinkedHashMap<String, @Nullable Object>()));
+            parent.computeIfAbsent(name, ignored -> new LinkedHashMap<String, @Nullable Object>()));
   }
 
   /** Converts a value for JSON: sizes and durations become strings with their units. */
-  public static @Nullable Object shown(@Nullable Object value) {
+  public static @Nullable Object toDisplayValue(@Nullable Object value) {
     return value instanceof ReadableSize || value instanceof ReadableDuration
         ? value.toString()
         : value;
@@ -272,7 +272,7 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /** Returns the keys whose values differ between the two configurations. */
-  public Set<String> differences(T one, T other) {
+  public Set<String> changedKeys(T one, T other) {
     Map<String, @Nullable Object> differing = values(one, false);
     Map<String, @Nullable Object> others = values(other, false);
     differing.entrySet().removeIf(e -> Objects.equals(e.getValue(), others.get(e.getKey())));
@@ -284,8 +284,8 @@ public final class ConfigMapper<T extends Record> {
     Map<String, List<ConfigItem>> sections = new LinkedHashMap<>();
     sections.put("", new ArrayList<>());
     for (Item item : items.values()) {
-      ConfigItem shown = ConfigItem.of(item);
-      sections.computeIfAbsent(shown.section(), none -> new ArrayList<>()).add(shown);
+      ConfigItem configItem = ConfigItem.of(item);
+      sections.computeIfAbsent(configItem.section(), ignored -> new ArrayList<>()).add(configItem);
     }
     return sections.values().stream().flatMap(List::stream).toList();
   }
@@ -314,14 +314,14 @@ public final class ConfigMapper<T extends Record> {
     if (value == null) {
       text.append("## Derived from the available resources or other settings if not set.\n");
       Item declared = Objects.requireNonNull(items.get(item.key()));
-      Object usual = declared.initial();
-      value = usual == null ? declared.type().example() : ValueType.toml(usual);
+      Object defaultValue = declared.defaultValue();
+      value = defaultValue == null ? declared.type().example() : ValueType.toml(defaultValue);
     }
     text.append("# ").append(item.name()).append(" = ").append(value).append('\n');
   }
 
   /** A setting's value in TOML syntax, for {@link ConfigFile}. */
-  public String toml(T config, String key) {
+  public String toToml(T config, String key) {
     Object value = values(config, false).get(key);
     if (value == null) {
       throw new IllegalArgumentException("not set: " + key);

@@ -25,16 +25,16 @@ public final class ConfigRecords {
     Schema schema = Schema.of(type);
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
     schema.read(config, values);
-    int known = 0;
+    int matched = 0;
     for (Item item : schema.items()) {
       Object change = changes.get(item.key());
       if (change != null) {
         Object value = change instanceof String text ? item.type().parse(text) : change;
-        values.put(item.key(), item.value(value));
-        known++;
+        values.put(item.key(), item.toCanonicalValue(value));
+        matched++;
       }
     }
-    if (known < changes.size()) {
+    if (matched < changes.size()) {
       throw new IllegalArgumentException("some keys are not settings of " + type + ": " + changes);
     }
     return create(type, values);
@@ -46,8 +46,8 @@ public final class ConfigRecords {
         Schema.of(type)
             .create(
                 values,
-                (schema, refused) -> {
-                  throw refused;
+                (schema, e) -> {
+                  throw e;
                 }));
   }
 }

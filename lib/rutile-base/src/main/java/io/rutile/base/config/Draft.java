@@ -10,24 +10,24 @@ import java.util.Set;
  * be filled in yet. Immutable.
  *
  * @param config the current values, in which pending settings have their defaults
- * @param open the keys of the derived settings that have not been set
+ * @param pendingKeys the keys of the derived settings that have not been set
  */
-public record Draft<T extends Record>(ConfigMapper<T> mapper, T config, Set<String> open) {
+public record Draft<T extends Record>(ConfigMapper<T> mapper, T config, Set<String> pendingKeys) {
   public Draft {
-    open = Set.copyOf(open);
+    pendingKeys = Set.copyOf(pendingKeys);
   }
 
   /** Applies command-line overrides; see {@link ConfigMapper#with}. */
   public Draft<T> with(Map<String, String> values) {
-    Set<String> left = new HashSet<>(open);
-    left.removeAll(values.keySet());
-    return new Draft<>(mapper, mapper.with(config, values), left);
+    Set<String> remaining = new HashSet<>(pendingKeys);
+    remaining.removeAll(values.keySet());
+    return new Draft<>(mapper, mapper.with(config, values), remaining);
   }
 
   /** Fills in derived values, ignoring those for settings that are already set. */
   public Draft<T> withDerived(Map<String, String> derived) {
     Map<String, String> values = new HashMap<>(derived);
-    values.keySet().retainAll(open);
+    values.keySet().retainAll(pendingKeys);
     return with(values);
   }
 

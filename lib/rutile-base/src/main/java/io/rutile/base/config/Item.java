@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * comparison and display, and the record component's own type.
  *
  * @param key the full key
- * @param holder the component's type
- * @param initial the default; null if there is none until it is derived
+ * @param componentType the component's type
+ * @param defaultValue the default; null if there is none until it is derived
  */
 record Item(
-    String key, ValueType type, Class<?> holder, Setting declared, @Nullable Object initial) {
+    String key, ValueType type, Class<?> componentType, Setting declared, @Nullable Object defaultValue) {
 
   /**
    * Creates the item for an annotated record component.
@@ -24,19 +24,19 @@ record Item(
    * @throws IllegalArgumentException if the declaration is inconsistent
    */
   static Item of(String key, RecordComponent component, Setting declared, String byDefault) {
-    Class<?> holder = component.getType();
-    ValueType type = declared.bytes() ? ValueType.SIZE : ValueType.of(holder);
+    Class<?> componentType = component.getType();
+    ValueType type = declared.bytes() ? ValueType.SIZE : ValueType.of(componentType);
     if (type == null) {
-      throw new IllegalArgumentException(key + " has an unsupported setting type: " + holder);
+      throw new IllegalArgumentException(key + " has an unsupported setting type: " + componentType);
     }
-    Item item = new Item(key, type, holder, declared, null);
-    boolean none = declared.derived() && byDefault.isEmpty();
-    Object initial = none ? null : item.parse(byDefault);
-    if (initial == null && (!none || holder.isPrimitive())) {
+    Item item = new Item(key, type, componentType, declared, null);
+    boolean noDefault = declared.derived() && byDefault.isEmpty();
+    Object defaultValue = noDefault ? null : item.parse(byDefault);
+    if (defaultValue == null && (!noDefault || componentType.isPrimitive())) {
       throw new IllegalArgumentException(
           key + " has the default \"" + byDefault + "\": expected " + item.allowed());
     }
-    return new Item(key, type, holder, declared, initial);
+    return new Item(key, type, componentType, declared, defaultValue);
   }
 
   String allowed() {
@@ -62,27 +62,27 @@ record Item(
   /** Converts a TOML value. Returns null if it is not allowed. */
   @Nullable Object read(Object toml) {
     if (declared.alsoMillis() && toml instanceof Long millis) {
-      return inBounds(type.parse(millis + "ms"));
+      return validate(type.parse(millis + "ms"));
     }
     // A flag that gained a third value, such as redact-info-log, still accepts booleans.
     return toml instanceof Boolean && type == ValueType.STRING && !oneOf().isEmpty()
-        ? inBounds(toml.toString())
-        : inBounds(type.read(toml));
+        ? validate(toml.toString())
+        : validate(type.read(toml));
   }
 
   /** Parses a value from text. Returns null if it is not allowed. */
   @Nullable Object parse(String text) {
-    return inBounds(type.parse(text));
+    return validate(type.parse(text));
   }
 
-  private @Nullable Object inBounds(@Nullable Object given) {
-    Object value = given instanceof String text ? normalizeCase(text) : given;
+  private @Nullable Object validate(@Nullable Object parsed) {
+    Object value = parsed instanceof String text ? normalizeCase(text) : parsed;
     if (value == null || !isOneOf(value)) {
       return null;
     }
-    boolean above = declared.min().isEmpty() || compare(value, declared.min()) >= 0;
-    boolean below = declared.max().isEmpty() || compare(value, declared.max()) <= 0;
-    return above && below ? value : null;
+    boolean meetsMin = declared.min().isEmpty() || compare(value, declared.min()) >= 0;
+    boolean meetsMax = declared.max().isEmpty() || compare(value, declared.max()) <= 0;
+    return meetsMin && meetsMax ? value : null;
   }
 
   /** Normalizes the case of an enumerated value: "INFO" becomes "info". */
@@ -110,21 +110,21 @@ record Item(
   }
 
   /** Converts a canonical value to the component's type. */
-  @Nullable Object held(@Nullable Object value) {
+  @Nullable Object toComponentValue(@Nullable Object value) {
     return switch (value) {
-      case ReadableDuration duration when holder == Duration.class -> duration.duration();
-      case ReadableSize size when holder == long.class -> (Object) size.bytes();
-      case ReadableSize size when holder == int.class -> (Object) Math.toIntExact(size.bytes());
+      case ReadableDuration duration when componentType == Duration.class -> duration.duration();
+      case ReadableSize size when componentType == long.class -> (Object) size.bytes();
+      case ReadableSize size when componentType == int.class -> (Object) Math.toIntExact(size.bytes());
       case null, default -> value;
     };
   }
 
   /** Converts a component's value to the canonical type. */
-  @Nullable Object value(@Nullable Object held) {
-    return switch (held) {
+  @Nullable Object toCanonicalValue(@Nullable Object componentValue) {
+    return switch (componentValue) {
       case Duration duration -> new ReadableDuration(duration);
       case Number bytes when type == ValueType.SIZE -> ReadableSize.bytes(bytes.longValue());
-      case null, default -> held;
+      case null, default -> componentValue;
     };
   }
 }

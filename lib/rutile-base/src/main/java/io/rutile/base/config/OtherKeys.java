@@ -50,12 +50,12 @@ public final class OtherKeys {
    * @param note why the key is ignored or rejected, or its current name
    */
   public record Entry(String key, String type, String note) {
-    boolean refused() {
+    boolean isRejected() {
       return type.equals(REFUSED);
     }
 
     /** Whether this is a former name, in which case the note is the current one. */
-    public boolean renamed() {
+    public boolean isRenamed() {
       return type.equals(RENAMED);
     }
 
@@ -110,7 +110,7 @@ public final class OtherKeys {
   }
 
   /** Whether the table contains any entry. */
-  boolean hasBelow(String table) {
+  boolean hasKeysUnder(String table) {
     return entries.keySet().stream().anyMatch(key -> key.startsWith(table + "."));
   }
 }

@@ -13,12 +13,12 @@ import java.util.regex.Pattern;
  * @param duration must not be negative
  */
 public record ReadableDuration(Duration duration) implements Comparable<ReadableDuration> {
-  private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d+)?)(d|h|ms|m|s|us|µs|ns)");
+  private static final Pattern COMPONENT = Pattern.compile("(\\d+(?:\\.\\d+)?)(d|h|ms|m|s|us|µs|ns)");
   private static final String[] UNITS = {"d", "h", "m", "s", "ms", "us", "ns"};
   private static final long[] NANOS = {
     86_400_000_000_000L, 3_600_000_000_000L, 60_000_000_000L, 1_000_000_000L, 1_000_000L, 1_000L, 1
   };
-  private static final BigDecimal NANOS_MAX = BigDecimal.valueOf(Long.MAX_VALUE);
+  private static final BigDecimal MAX_NANOS = BigDecimal.valueOf(Long.MAX_VALUE);
 
   public ReadableDuration {
     if (duration.isNegative()) {
@@ -32,7 +32,7 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
    * @throws IllegalArgumentException if it is malformed or longer than 292 years
    */
   public static ReadableDuration parse(String text) {
-    Matcher matcher = PART.matcher(text.strip());
+    Matcher matcher = COMPONENT.matcher(text.strip());
     int end = 0;
     int lastUnit = -1;
     // With a double, durations above 104 days would not round-trip.
@@ -40,17 +40,17 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
     while (matcher.find() && matcher.start() == end) {
       int unit = unit(matcher.group(2));
       if (unit <= lastUnit) {
-        throw bad(text);
+        throw invalidDuration(text);
       }
       lastUnit = unit;
       end = matcher.end();
       nanos = nanos.add(new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(NANOS[unit])));
     }
-    BigDecimal whole = nanos.setScale(0, RoundingMode.HALF_UP);
-    if (end == 0 || end != text.strip().length() || whole.compareTo(NANOS_MAX) > 0) {
-      throw bad(text);
+    BigDecimal rounded = nanos.setScale(0, RoundingMode.HALF_UP);
+    if (end == 0 || end != text.strip().length() || rounded.compareTo(MAX_NANOS) > 0) {
+      throw invalidDuration(text);
     }
-    return new ReadableDuration(Duration.ofNanos(whole.longValueExact()));
+    return new ReadableDuration(Duration.ofNanos(rounded.longValueExact()));
   }
 
   private static int unit(String name) {
@@ -62,7 +62,7 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
     return 5;
   }
 
-  private static IllegalArgumentException bad(String text) {
+  private static IllegalArgumentException invalidDuration(String text) {
     return new IllegalArgumentException(
         "\"" + text + "\" is not a duration: use a value such as \"10ms\", \"5s\" or \"1h30m\"");
   }
@@ -78,15 +78,15 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
 
   @Override
   public String toString() {
-    long rest = duration.toNanos();
-    if (rest == 0) {
+    long remaining = duration.toNanos();
+    if (remaining == 0) {
       return "0s";
     }
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < UNITS.length; i++) {
-      if (rest >= NANOS[i]) {
-        text.append(rest / NANOS[i]).append(UNITS[i]);
-        rest %= NANOS[i];
+      if (remaining >= NANOS[i]) {
+        text.append(remaining / NANOS[i]).append(UNITS[i]);
+        remaining %= NANOS[i];
       }
     }
     return text.toString();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param path the section that contains the record's settings; empty at the top level
  */
-record Schema(String path, Constructor<?> constructor, List<Part> parts) {
+record Schema(String path, Constructor<?> constructor, List<Component> children) {
   private static final ClassValue<Schema> SCHEMAS =
       new ClassValue<>() {
         @Override
@@ -26,7 +26,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
       };
 
   /** A component: either a setting or a record. */
-  record Part(RecordComponent component, @Nullable Item item, @Nullable Schema record) {
+  record Component(RecordComponent component, @Nullable Item item, @Nullable Schema record) {
     private @Nullable Object get(Object owner) {
       try {
         return component.getAccessor().invoke(owner);
@@ -38,7 +38,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
 
   /** Notified when a record's constructor rejects a combination of values. */
   interface RejectionListener {
-    void add(Schema of, IllegalArgumentException reason);
+    void onRejected(Schema schema, IllegalArgumentException reason);
   }
 
   static Schema of(Class<?> type) {
@@ -49,31 +49,31 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
     Section section = type.getAnnotation(Section.class);
     String path = section == null ? parent : section.value();
     RecordComponent[] components = type.getRecordComponents();
-    List<Part> parts = new ArrayList<>();
+    List<Component> children = new ArrayList<>();
     for (RecordComponent component : components) {
       component.getAccessor().setAccessible(true);
       Setting declared = component.getAnnotation(Setting.class);
       if (declared == null) {
-        parts.add(new Part(component, null, inner(path, component, defaults)));
+        children.add(new Component(component, null, nestedSchema(path, component, defaults)));
         continue;
       }
       String name = declared.key().isEmpty() ? kebab(component.getName()) : declared.key();
       String key = name.contains(".") ? name : join(path, name);
       String byDefault = defaults.getOrDefault(key, declared.byDefault());
-      parts.add(new Part(component, Item.of(key, component, declared, byDefault), null));
+      children.add(new Component(component, Item.of(key, component, declared, byDefault), null));
     }
     try {
       Class<?>[] types =
           Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
       Constructor<?> constructor = type.getDeclaredConstructor(types);
       constructor.setAccessible(true);
-      return new Schema(path, constructor, List.copyOf(parts));
+      return new Schema(path, constructor, List.copyOf(children));
     } catch (NoSuchMethodException e) {
       throw new IllegalStateException(e);
     }
   }
 
-  private static Schema inner(
+  private static Schema nestedSchema(
       String parent, RecordComponent component, Map<String, String> defaults) {
     if (!component.getType().isRecord()) {
       throw new IllegalArgumentException(
@@ -81,12 +81,12 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
     }
     Section section = component.getAnnotation(Section.class);
     String path = join(parent, section == null ? kebab(component.getName()) : section.value());
-    Map<String, String> own = new HashMap<>(defaults);
+    Map<String, String> nestedDefaults = new HashMap<>(defaults);
     for (String line : section == null ? new String[0] : section.defaults()) {
       int equals = line.indexOf('=');
-      own.put(join(path, line.substring(0, equals)), line.substring(equals + 1));
+      nestedDefaults.put(join(path, line.substring(0, equals)), line.substring(equals + 1));
     }
-    return of(path, component.getType(), own);
+    return of(path, component.getType(), nestedDefaults);
   }
 
   /**
@@ -113,24 +113,24 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   /** All settings, in declaration order. */
   List<Item> items() {
     List<Item> items = new ArrayList<>();
-    for (Part part : parts) {
-      if (part.item != null) {
-        items.add(part.item);
-      } else if (part.record != null) {
-        items.addAll(part.record.items());
+    for (Component child : children) {
+      if (child.item != null) {
+        items.add(child.item);
+      } else if (child.record != null) {
+        items.addAll(child.record.items());
       }
     }
     return items;
   }
 
   /** Copies the values of all settings into the map, by key. */
-  void read(Object config, Map<String, @Nullable Object> into) {
-    for (Part part : parts) {
-      Object held = part.get(config);
-      if (part.item != null) {
-        into.put(part.item.key(), part.item.value(held));
-      } else if (part.record != null && held != null) {
-        part.record.read(held, into);
+  void read(Object config, Map<String, @Nullable Object> values) {
+    for (Component child : children) {
+      Object componentValue = child.get(config);
+      if (child.item != null) {
+        values.put(child.item.key(), child.item.toCanonicalValue(componentValue));
+      } else if (child.record != null && componentValue != null) {
+        child.record.read(componentValue, values);
       }
     }
   }
@@ -141,21 +141,21 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
    * @param values the values by key; missing ones take their defaults
    */
   Object create(Map<String, ? extends @Nullable Object> values, RejectionListener rejections) {
-    @Nullable Object[] held = new Object[parts.size()];
-    for (int i = 0; i < held.length; i++) {
-      Part part = parts.get(i);
-      if (part.item != null) {
-        String key = part.item.key();
-        held[i] = part.item.held(values.containsKey(key) ? values.get(key) : part.item.initial());
-      } else if (part.record != null) {
-        held[i] = part.record.create(values, rejections);
+    @Nullable Object[] arguments = new Object[children.size()];
+    for (int i = 0; i < arguments.length; i++) {
+      Component child = children.get(i);
+      if (child.item != null) {
+        String key = child.item.key();
+        arguments[i] = child.item.toComponentValue(values.containsKey(key) ? values.get(key) : child.item.defaultValue());
+      } else if (child.record != null) {
+        arguments[i] = child.record.create(values, rejections);
       }
     }
     try {
-      return constructor.newInstance(held);
+      return constructor.newInstance(arguments);
     } catch (InvocationTargetException e) {
-      if (e.getCause() instanceof IllegalArgumentException refused && !values.isEmpty()) {
-        rejections.add(this, refused);
+      if (e.getCause() instanceof IllegalArgumentException rejection && !values.isEmpty()) {
+        rejections.onRejected(this, rejection);
         return create(Map.of(), rejections);
       }
       throw new IllegalStateException(e.getCause());

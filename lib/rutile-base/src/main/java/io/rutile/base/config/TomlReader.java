@@ -28,7 +28,7 @@ final class TomlReader {
   private final OtherKeys others;
   private final List<Line> problems = new ArrayList<>();
   private final List<Line> unknown = new ArrayList<>();
-  private final Notices notices = new Notices();
+  private final IgnoredSettings ignored = new IgnoredSettings();
   private final Map<String, Object> values = new HashMap<>();
   private final Map<String, Object> renamed = new HashMap<>();
 
@@ -46,21 +46,21 @@ final class TomlReader {
   /** Parses the text into the root record, with defaults for the settings that it omits. */
   Object read(String toml, Schema root) {
     TomlParseResult result =
-        TomlText.parse(toml).orElseThrow(() -> new ConfigException(TomlText.unreadable(source)));
-    result.errors().forEach(e -> problem(e.position(), String.valueOf(e.getMessage())));
+        TomlText.parse(toml).orElseThrow(() -> new ConfigException(TomlText.parseFailureMessage(source)));
+    result.errors().forEach(e -> addProblem(e.position(), String.valueOf(e.getMessage())));
     if (problems.isEmpty()) {
-      table("", result);
+      readTable("", result);
       renamed.forEach(values::putIfAbsent);
     }
     Object config =
         root.create(
             values,
-            (schema, refused) -> {
-              String text = Objects.requireNonNullElse(refused.getMessage(), "refused");
-              boolean top = schema.path().isEmpty();
-              problem(
-                  top ? null : result.inputPositionOf(List.of(schema.path().split("\\."))),
-                  top ? text : "[" + schema.path() + "]: " + text);
+            (schema, rejection) -> {
+              String text = Objects.requireNonNullElse(rejection.getMessage(), "refused");
+              boolean isTopLevel = schema.path().isEmpty();
+              addProblem(
+                  isTopLevel ? null : result.inputPositionOf(List.of(schema.path().split("\\."))),
+                  isTopLevel ? text : "[" + schema.path() + "]: " + text);
             });
     if (!problems.isEmpty()) {
       problems.addAll(unknown);
@@ -69,68 +69,68 @@ final class TomlReader {
     return config;
   }
 
-  private void table(String path, TomlTable table) {
+  private void readTable(String path, TomlTable table) {
     for (String name : table.keySet()) {
       String key = Schema.join(path, name);
       Object toml = Objects.requireNonNull(table.get(List.of(name)));
-      TomlPosition at = table.inputPositionOf(List.of(name));
+      TomlPosition position = table.inputPositionOf(List.of(name));
       Item item = items.get(key);
       if (item != null) {
-        value(item, key, toml, at, values);
-      } else if (toml instanceof TomlTable nested && hasBelow(key)) {
-        table(key, nested);
-      } else if (items.keySet().stream().anyMatch(below -> below.startsWith(key + "."))) {
-        problem(at, assignment(key, toml) + ": expected a section, [" + key + "]");
+        readSetting(item, key, toml, position, values);
+      } else if (toml instanceof TomlTable nested && hasKeysUnder(key)) {
+        readTable(key, nested);
+      } else if (items.keySet().stream().anyMatch(subKey -> subKey.startsWith(key + "."))) {
+        addProblem(position, assignment(key, toml) + ": expected a section, [" + key + "]");
       } else {
-        other(key, toml, at);
+        readOtherKey(key, toml, position);
       }
     }
   }
 
-  private boolean hasBelow(String section) {
-    return others.hasBelow(section) && others.find(section) == null
+  private boolean hasKeysUnder(String section) {
+    return others.hasKeysUnder(section) && others.find(section) == null
         || items.keySet().stream().anyMatch(key -> key.startsWith(section + "."));
   }
 
-  private void value(
-      Item item, String name, Object toml, @Nullable TomlPosition at, Map<String, Object> into) {
+  private void readSetting(
+      Item item, String name, Object toml, @Nullable TomlPosition position, Map<String, Object> target) {
     Object value = item.read(toml);
     if (value == null && item.declared().formerlyIgnored() && toml instanceof Long) {
-      notices.add(assignment(name, toml), "expected " + item.allowed());
+      ignored.add(assignment(name, toml), "expected " + item.allowed());
     } else if (value == null) {
-      problem(at, assignment(name, toml) + ": expected " + item.allowed());
+      addProblem(position, assignment(name, toml) + ": expected " + item.allowed());
     } else {
-      into.put(item.key(), value);
+      target.put(item.key(), value);
     }
   }
 
-  private void other(String key, Object toml, @Nullable TomlPosition at) {
+  private void readOtherKey(String key, Object toml, @Nullable TomlPosition position) {
     OtherKeys.Entry entry = others.find(key);
     if (entry == null) {
-      unknown(key, toml, at);
-    } else if (entry.refused()) {
-      problem(at, key + " is not supported and cannot be ignored: " + entry.note());
-    } else if (entry.renamed()) {
+      unknown(key, toml, position);
+    } else if (entry.isRejected()) {
+      addProblem(position, key + " is not supported and cannot be ignored: " + entry.note());
+    } else if (entry.isRenamed()) {
       // A former name. If the file also uses the current name, that one wins.
-      value(Objects.requireNonNull(items.get(entry.note())), key, toml, at, renamed);
+      readSetting(Objects.requireNonNull(items.get(entry.note())), key, toml, position, renamed);
     } else {
       String expected = entry.typeMismatch(toml);
       if (expected != null) {
-        problem(at, assignment(key, toml) + ": expected " + expected);
+        addProblem(position, assignment(key, toml) + ": expected " + expected);
       } else {
-        leaves(key, toml).forEach(leaf -> notices.add(leaf, entry.note()));
+        leaves(key, toml).forEach(leaf -> ignored.add(leaf, entry.note()));
       }
     }
   }
 
   private static List<String> leaves(String key, Object toml) {
     return toml instanceof TomlTable table
-        ? table.dottedKeySet().stream().map(below -> key + "." + below).sorted().toList()
+        ? table.dottedKeySet().stream().map(subKey -> key + "." + subKey).sorted().toList()
         : List.of(key);
   }
 
   /** Returns the keys that the file sets. */
-  Set<String> set() {
+  Set<String> explicitKeys() {
     return values.keySet();
   }
 
@@ -140,12 +140,12 @@ final class TomlReader {
   }
 
   /** The settings that have no effect, one line per reason. */
-  List<String> withoutEffect() {
-    return notices.lines(source);
+  List<String> ignoredSettings() {
+    return ignored.lines(source);
   }
 
   /** Records an unknown key and suggests the closest known one, preferring the same section. */
-  private void unknown(String key, Object toml, @Nullable TomlPosition at) {
+  private void unknown(String key, Object toml, @Nullable TomlPosition position) {
     boolean table = toml instanceof TomlTable;
     Set<String> names = new LinkedHashSet<>(items.keySet());
     if (!table) {
@@ -157,24 +157,24 @@ final class TomlReader {
             .map(name -> table ? ConfigItem.section(name) : name)
             .sorted(Comparator.comparing(name -> !ConfigItem.section(name).equals(section)))
             .toList();
-    String nearest = Nearest.to(key, candidates);
+    String nearest = SpellingSuggestions.closestMatch(key, candidates);
     String suggestion = "";
     if (nearest != null && !nearest.isEmpty()) {
       suggestion = "; did you mean " + (table ? "[" + nearest + "]" : nearest) + "?";
     }
-    String what =
+    String message =
         table ? "unknown section [" + key + "]" : assignment(key, toml) + ": unknown setting";
-    unknown.add(line(at, what + suggestion));
+    unknown.add(line(position, message + suggestion));
   }
 
-  private void problem(@Nullable TomlPosition at, String text) {
-    problems.add(line(at, text));
+  private void addProblem(@Nullable TomlPosition position, String text) {
+    problems.add(line(position, text));
   }
 
-  private Line line(@Nullable TomlPosition at, String text) {
-    return at == null
+  private Line line(@Nullable TomlPosition position, String text) {
+    return position == null
         ? new Line(0, source + ": " + text)
-        : new Line(at.line(), source + ":" + at.line() + ": " + text);
+        : new Line(position.line(), source + ":" + position.line() + ": " + text);
   }
 
   private static List<String> lines(List<Line> lines) {
@@ -182,10 +182,10 @@ final class TomlReader {
   }
 
   private static String assignment(String key, Object toml) {
-    return key + " = " + (SECRET_KEY.matcher(key).find() ? MASK : show(toml));
+    return key + " = " + (SECRET_KEY.matcher(key).find() ? MASK : formatValue(toml));
   }
 
-  private static String show(Object toml) {
+  private static String formatValue(Object toml) {
     return switch (toml) {
       case TomlTable table -> "a table";
       case TomlArray array ->

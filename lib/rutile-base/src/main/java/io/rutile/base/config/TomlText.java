@@ -27,7 +27,7 @@ final class TomlText {
   }
 
   /** The error message for a text that {@link #parse} failed on. */
-  static String unreadable(String source) {
+  static String parseFailureMessage(String source) {
     return source + ": invalid TOML: check for a control character or an unclosed inline table";
   }
 }

@@ -190,8 +190,8 @@ enum ValueType {
     return example;
   }
 
-  @Nullable Object read(ValueType through, String text) {
-    Object value = through.parse(text);
+  @Nullable Object read(ValueType textType, String text) {
+    Object value = textType.parse(text);
     return value == null ? null : read(value);
   }
 

@@ -12,7 +12,7 @@ public final class WildcardHost {
   /**
    * @param host a name or an IP address; brackets around an IPv6 address are optional
    */
-  public static boolean is(String host) {
+  public static boolean isWildcard(String host) {
     String literal =
         host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
     try {

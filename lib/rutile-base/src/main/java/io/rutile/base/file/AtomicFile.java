@@ -14,50 +14,50 @@ import java.util.Objects;
  * permissions. If it is a symbolic link, the link stays and its target is replaced.
  */
 public final class AtomicFile {
-  private static final String DRAFT_SUFFIX = ".new";
+  private static final String TEMP_SUFFIX = ".new";
 
   private AtomicFile() {}
 
   /** Produces the new contents. */
   @FunctionalInterface
   public interface Contents {
-    void writeTo(Path draft) throws IOException;
+    void writeTo(Path tempFile) throws IOException;
   }
 
   /** Creates or replaces the file, durably. */
   public static void replace(Path file, byte[] contents) throws IOException {
-    replace(file, draft -> Files.write(draft, contents));
+    replace(file, tempFile -> Files.write(tempFile, contents));
   }
 
   /** Creates or replaces the file, durably. If that fails, the old one is untouched. */
   public static void replace(Path file, Contents contents) throws IOException {
     Path target = resolve(file);
-    Path draft = draftOf(target);
+    Path tempFile = tempFileOf(target);
     boolean exists = Files.exists(target);
     try {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(tempFile);
       if (exists) {
         Files.createFile(
-            draft,
+            tempFile,
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       }
-      contents.writeTo(draft);
-      try (FileChannel written = FileChannel.open(draft, StandardOpenOption.WRITE)) {
+      contents.writeTo(tempFile);
+      try (FileChannel channel = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
         if (exists) {
-          Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(target));
+          Files.setPosixFilePermissions(tempFile, Files.getPosixFilePermissions(target));
         }
-        written.force(true);
+        channel.force(true);
       }
-      Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(tempFile, target, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(tempFile);
     }
     Directories.force(Objects.requireNonNull(target.getParent()));
   }
 
   /** Deletes the temporary file left by a crash during {@link #replace}. */
-  public static void discardDraft(Path file) throws IOException {
-    Files.deleteIfExists(draftOf(resolve(file)));
+  public static void deleteTempFile(Path file) throws IOException {
+    Files.deleteIfExists(tempFileOf(resolve(file)));
   }
 
   /**
@@ -67,7 +67,7 @@ public final class AtomicFile {
     return Files.isSymbolicLink(file) ? file.toRealPath() : file.toAbsolutePath();
   }
 
-  private static Path draftOf(Path target) {
-    return target.resolveSibling(target.getFileName() + DRAFT_SUFFIX);
+  private static Path tempFileOf(Path target) {
+    return target.resolveSibling(target.getFileName() + TEMP_SUFFIX);
   }
 }

@@ -34,9 +34,9 @@ public final class Directories {
    * Deletes the files in a directory whose names match. Use this instead of {@link #delete} if an
    * operator may have linked the directory to the root of a disk, or put other files into it.
    */
-  public static void deleteFiles(Path directory, Predicate<String> names) throws IOException {
+  public static void deleteFiles(Path directory, Predicate<String> nameFilter) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.filter(each -> names.test(each.getFileName().toString())).toList()) {
+      for (Path file : files.filter(path -> nameFilter.test(path.getFileName().toString())).toList()) {
         Files.deleteIfExists(file);
       }
     }

@@ -34,12 +34,12 @@ public final class TempDirectory {
 
   /** No candidate directory can be used. The message says which were tried and what to do. */
   public static final class UnusableException extends RutileException {
-    private UnusableException(String need, List<Path> tried) {
+    private UnusableException(String requirement, List<Path> tried) {
       super(
           ErrorCodes.SERVER_IO,
           ErrorCategory.CALLER,
           "no temporary directory is "
-              + need
+              + requirement
               + " (tried "
               + tried
               + "): set TMPDIR to one that is");

@@ -39,7 +39,7 @@ public final class FlightEvents {
   }
 
   /** Records a completed request. */
-  public static void request(String type, long nanos, boolean failed) {
+  public static void recordRequest(String type, long nanos, boolean failed) {
     Request event = new Request();
     if (event.shouldCommit()) {
       event.type = type;
@@ -127,11 +127,11 @@ public final class FlightEvents {
   }
 
   /** Records a finished compaction. */
-  public static void compaction(
-      String family, int fromLevel, int toLevel, long nanos, long read, long written) {
+  public static void recordCompaction(
+      String cf, int fromLevel, int toLevel, long nanos, long read, long written) {
     Compaction event = new Compaction();
     if (event.shouldCommit()) {
-      event.family = family;
+      event.family = cf;
       event.fromLevel = fromLevel;
       event.toLevel = toLevel;
       event.took = nanos;
@@ -171,10 +171,10 @@ public final class FlightEvents {
   }
 
   /** Records that a local peer has applied a split. */
-  public static void split(long region, int parts) {
+  public static void recordSplit(long region, int regionCount) {
     Split event = new Split();
     event.region = region;
-    event.parts = parts;
+    event.parts = regionCount;
     event.commit();
   }
 
@@ -194,7 +194,7 @@ public final class FlightEvents {
   }
 
   /** Records that a local peer has applied a merge. */
-  public static void merge(long region, long source) {
+  public static void recordMerge(long region, long source) {
     Merge event = new Merge();
     event.region = region;
     event.source = source;

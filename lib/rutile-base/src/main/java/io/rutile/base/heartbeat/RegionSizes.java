@@ -6,7 +6,7 @@ package io.rutile.base.heartbeat;
  */
 public record RegionSizes(long maxBytes, long splitBytes, long maxKeys, long splitKeys) {
   /** TiKV's defaults, for stores that do not report their settings. */
-  public static final RegionSizes ASSUMED =
+  public static final RegionSizes TIKV_DEFAULTS =
       new RegionSizes(384L << 20, 256L << 20, 3_840_000, 2_560_000);
 
   public boolean isOversized(long bytes, long keys) {

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * <p>TiKV's heartbeat has no fields for them. They are sent as named values in {@code
  * op_latencies}, which any PD accepts.
  *
- * @param refusesWrites whether the store lacks the disk space for ordinary writes
+ * @param rejectsWrites whether the store lacks the disk space for ordinary writes
  * @param snapshotBytesPerSecond the snapshot rate limit, or {@link Long#MAX_VALUE} if unlimited
  */
 public record StoreConstraints(
-    boolean refusesLeaders,
-    boolean refusesWrites,
-    boolean refusesSnapshots,
+    boolean rejectsLeaders,
+    boolean rejectsWrites,
+    boolean rejectsSnapshots,
     RegionSizes regionSizes,
     long snapshotBytesPerSecond) {
   private static final String REFUSES_LEADERS = "rutile.refuses-leaders";
@@ -31,9 +31,9 @@ public record StoreConstraints(
 
   public Map<String, Long> toValues() {
     Map<String, Long> values = new LinkedHashMap<>();
-    values.put(REFUSES_LEADERS, refusesLeaders ? 1L : 0L);
-    values.put(REFUSES_WRITES, refusesWrites ? 1L : 0L);
-    values.put(REFUSES_SNAPSHOTS, refusesSnapshots ? 1L : 0L);
+    values.put(REFUSES_LEADERS, rejectsLeaders ? 1L : 0L);
+    values.put(REFUSES_WRITES, rejectsWrites ? 1L : 0L);
+    values.put(REFUSES_SNAPSHOTS, rejectsSnapshots ? 1L : 0L);
     values.put(MAX_BYTES, regionSizes.maxBytes());
     values.put(SPLIT_BYTES, regionSizes.splitBytes());
     values.put(MAX_KEYS, regionSizes.maxKeys());

@@ -19,12 +19,12 @@ import org.slf4j.event.KeyValuePair;
  * it cannot be flushed without being stopped. Thread-safe.
  */
 final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
-  private static final long QUEUE_BYTES_MAX = 16L << 20;
+  private static final long MAX_QUEUE_BYTES = 16L << 20;
 
   /** An event's heap overhead beyond its strings, mostly the caller's stack frames. */
-  private static final int EVENT_BYTES = 1024;
+  private static final int EVENT_OVERHEAD_BYTES = 1024;
 
-  private static final long FLUSH_SECONDS_MAX = 2;
+  private static final long FLUSH_TIMEOUT_SECONDS = 2;
 
   private final Appender<ILoggingEvent> target;
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -50,7 +50,7 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
   @Override
   protected void append(ILoggingEvent event) {
     boolean fatal = Logging.isFatal(event.getMarkerList());
-    if (!fatal && queuedBytes.get() >= QUEUE_BYTES_MAX) {
+    if (!fatal && queuedBytes.get() >= MAX_QUEUE_BYTES) {
       dropped.incrementAndGet();
       return;
     }
@@ -65,7 +65,7 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
   }
 
   private static long sizeOf(ILoggingEvent event) {
-    long bytes = EVENT_BYTES + (long) String.valueOf(event.getFormattedMessage()).length();
+    long bytes = EVENT_OVERHEAD_BYTES + (long) String.valueOf(event.getFormattedMessage()).length();
     List<KeyValuePair> fields = event.getKeyValuePairs();
     for (KeyValuePair field : fields == null ? List.<KeyValuePair>of() : fields) {
       bytes += field.value instanceof CharSequence text ? text.length() : 0;
@@ -75,12 +75,12 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
 
   private void write(ILoggingEvent event, long bytes) {
     target.doAppend(event);
-    long missing = queuedBytes.addAndGet(-bytes) < QUEUE_BYTES_MAX / 2 ? dropped.getAndSet(0) : 0;
-    if (missing > 0) {
+    long droppedCount = queuedBytes.addAndGet(-bytes) < MAX_QUEUE_BYTES / 2 ? dropped.getAndSet(0) : 0;
+    if (droppedCount > 0) {
       ((LoggerContext) getContext())
           .getLogger(BackgroundAppender.class)
           .atWarn()
-          .addKeyValue("events", missing)
+          .addKeyValue("events", droppedCount)
           .log("dropped log events because the log could not be written fast enough");
     }
   }
@@ -90,7 +90,7 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
     CountDownLatch written = new CountDownLatch(1);
     writer.execute(written::countDown);
     try {
-      if (!written.await(FLUSH_SECONDS_MAX, TimeUnit.SECONDS)) {
+      if (!written.await(FLUSH_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         addWarn("timed out flushing the log");
       }
     } catch (InterruptedException e) {

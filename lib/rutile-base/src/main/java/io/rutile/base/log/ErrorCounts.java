@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.LongAdder;
  * @param metric the metric name
  */
 public record ErrorCounts(String metric) implements Readings {
-  private static final String PRODUCT = "io.rutile.";
-  private static final String OTHERS = "library";
+  private static final String PACKAGE_PREFIX = "io.rutile.";
+  private static final String LIBRARY_LABEL = "library";
 
   /** Modules that are counted under another's label, which existing alerts select. */
   private static final Map<String, String> LABELS = Map.of("cdc", "backup", "importer", "backup");
@@ -26,14 +26,14 @@ public record ErrorCounts(String metric) implements Readings {
   static {
     List.of("backup", "client", "coprocessor", "engine", "raft", "rpc", "server", "store", "txn")
         .forEach(module -> COUNTS.put(module, new LongAdder()));
-    COUNTS.put(OTHERS, new LongAdder());
+    COUNTS.put(LIBRARY_LABEL, new LongAdder());
   }
 
   static void count(String logger) {
-    String module = OTHERS;
-    if (logger.startsWith(PRODUCT)) {
-      int end = logger.indexOf('.', PRODUCT.length());
-      module = end < 0 ? OTHERS : logger.substring(PRODUCT.length(), end);
+    String module = LIBRARY_LABEL;
+    if (logger.startsWith(PACKAGE_PREFIX)) {
+      int end = logger.indexOf('.', PACKAGE_PREFIX.length());
+      module = end < 0 ? LIBRARY_LABEL : logger.substring(PACKAGE_PREFIX.length(), end);
     }
     COUNTS
         .computeIfAbsent(LABELS.getOrDefault(module, module), ignored -> new LongAdder())

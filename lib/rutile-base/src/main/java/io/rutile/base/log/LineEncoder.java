@@ -51,23 +51,23 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
     StringBuilder line = new StringBuilder(160);
     Sink sink = json ? new JsonSink(line) : new TextSink(line);
     if (timestamp) {
-      sink.head("time", time.format(Instant.ofEpochMilli(event.getTimeStamp())));
+      sink.header("time", time.format(Instant.ofEpochMilli(event.getTimeStamp())));
     }
-    sink.head("level", level(event));
-    sink.head("caller", caller(event));
-    sink.text("message", String.valueOf(event.getFormattedMessage()));
+    sink.header("level", level(event));
+    sink.header("caller", caller(event));
+    sink.field("message", String.valueOf(event.getFormattedMessage()));
     if (event.getKeyValuePairs() != null) {
       for (KeyValuePair pair : event.getKeyValuePairs()) {
-        sink.text(pair.key, String.valueOf(pair.value));
+        sink.field(pair.key, String.valueOf(pair.value));
       }
     }
     IThrowableProxy thrown = event.getThrowableProxy();
     if (thrown != null) {
       String message = thrown.getMessage();
-      sink.text("error", thrown.getClassName() + (message == null ? "" : ": " + message));
-      sink.text("stack", ThrowableProxyUtil.asString(thrown));
+      sink.field("error", thrown.getClassName() + (message == null ? "" : ": " + message));
+      sink.field("stack", ThrowableProxyUtil.asString(thrown));
     }
-    sink.text("thread", event.getThreadName());
+    sink.field("thread", event.getThreadName());
     sink.end();
     return line.toString().getBytes(StandardCharsets.UTF_8);
   }
@@ -86,29 +86,29 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
 
   private interface Sink {
     /** Writes a header field, which the text format never quotes. */
-    void head(String name, String value);
+    void header(String name, String value);
 
-    void text(String name, String value);
+    void field(String name, String value);
 
     void end();
   }
 
   private record TextSink(StringBuilder line) implements Sink {
     @Override
-    public void head(String name, String value) {
-      separate();
+    public void header(String name, String value) {
+      appendSeparator();
       line.append('[').append(value).append(']');
     }
 
     @Override
-    public void text(String name, String value) {
-      separate();
+    public void field(String name, String value) {
+      appendSeparator();
       line.append('[');
       if (!name.equals("message")) {
-        quoted(name);
+        appendText(name);
         line.append('=');
       }
-      quoted(value);
+      appendText(value);
       line.append(']');
     }
 
@@ -117,15 +117,15 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
       line.append('\n');
     }
 
-    private void separate() {
+    private void appendSeparator() {
       if (!line.isEmpty()) {
         line.append(' ');
       }
     }
 
-    private void quoted(String text) {
+    private void appendText(String text) {
       if (needsQuotes(text)) {
-        JsonSink.string(text, line);
+        JsonSink.appendString(text, line);
       } else {
         line.append(text);
       }
@@ -144,16 +144,16 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
 
   private record JsonSink(StringBuilder line) implements Sink {
     @Override
-    public void head(String name, String value) {
-      text(name, value);
+    public void header(String name, String value) {
+      field(name, value);
     }
 
     @Override
-    public void text(String name, String value) {
+    public void field(String name, String value) {
       line.append(line.isEmpty() ? '{' : ',');
-      string(name, line);
+      appendString(name, line);
       line.append(':');
-      string(value, line);
+      appendString(value, line);
     }
 
     @Override
@@ -161,25 +161,25 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
       line.append("}\n");
     }
 
-    static void string(String text, StringBuilder into) {
-      into.append('"');
+    static void appendString(String text, StringBuilder out) {
+      out.append('"');
       for (int i = 0; i < text.length(); i++) {
         char c = text.charAt(i);
         switch (c) {
-          case '"', '\\' -> into.append('\\').append(c);
-          case '\n' -> into.append("\\n");
-          case '\r' -> into.append("\\r");
-          case '\t' -> into.append("\\t");
+          case '"', '\\' -> out.append('\\').append(c);
+          case '\n' -> out.append("\\n");
+          case '\r' -> out.append("\\r");
+          case '\t' -> out.append("\\t");
           default -> {
             if (c < ' ') {
-              into.append(Texts.format("\\u%04x", (int) c));
+              out.append(Texts.format("\\u%04x", (int) c));
             } else {
-              into.append(c);
+              out.append(c);
             }
           }
         }
       }
-      into.append('"');
+      out.append('"');
     }
   }
 }

@@ -48,7 +48,7 @@ public final class Logging {
   public static void start(LogConfig config) {
     LoggerContext context = context();
     context.reset();
-    configure(context, config, inBackground(appender(config, context), context));
+    configure(context, config, backgroundAppender(appender(config, context), context));
   }
 
   /** Configures synchronous logging, for tools, which log few events. */
@@ -72,12 +72,12 @@ public final class Logging {
    *
    * @throws ConfigException if the file cannot be written
    */
-  public static void separate(String logger, String filename, LogConfig config) {
+  public static void redirectToFile(String logger, String filename, LogConfig config) {
     LoggerContext context = context();
     context.getLogger(logger).setAdditive(false);
     attach(
         context.getLogger(logger),
-        inBackground(appender(config.withFile(filename), context), context));
+        backgroundAppender(appender(config.withFile(filename), context), context));
   }
 
   /**
@@ -86,11 +86,11 @@ public final class Logging {
    */
   private static void attach(
       ch.qos.logback.classic.Logger logger, Appender<ILoggingEvent> appender) {
-    appender.addFilter(new BelowFatal());
+    appender.addFilter(new FatalOnlyFilter());
     logger.addAppender(appender);
   }
 
-  private static BackgroundAppender inBackground(
+  private static BackgroundAppender backgroundAppender(
       Appender<ILoggingEvent> target, LoggerContext context) {
     BackgroundAppender appender = new BackgroundAppender(target);
     appender.setContext(context);
@@ -134,7 +134,7 @@ public final class Logging {
 
   private static void setLevel(LoggerContext context, String name) {
     Level level = parse(name);
-    BelowFatal.fatalOnly = name.equalsIgnoreCase("fatal");
+    FatalOnlyFilter.fatalOnly = name.equalsIgnoreCase("fatal");
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(level);
     Level libraryLevel = level.isGreaterOrEqual(Level.INFO) ? level : Level.INFO;
     LIBRARIES.forEach(library -> context.getLogger(library).setLevel(libraryLevel));
@@ -214,7 +214,7 @@ public final class Logging {
   }
 
   /** Implements the level fatal, which Logback lacks, by passing only events with that marker. */
-  private static final class BelowFatal extends Filter<ILoggingEvent> {
+  private static final class FatalOnlyFilter extends Filter<ILoggingEvent> {
     private static volatile boolean fatalOnly;
 
     @Override

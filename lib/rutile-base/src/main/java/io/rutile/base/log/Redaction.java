@@ -33,8 +33,8 @@ public final class Redaction {
 
   private Redaction() {}
 
-  public static void set(Mode changed) {
-    mode = changed;
+  public static void set(Mode newMode) {
+    mode = newMode;
   }
 
   /** Formats a user key or value for the log. */

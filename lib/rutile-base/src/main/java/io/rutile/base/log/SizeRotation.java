@@ -68,37 +68,37 @@ final class SizeRotation extends ContextAwareBase
   public void rollover() throws RolloverFailure {
     try {
       Instant now = Instant.ofEpochMilli(clock.wallMillis());
-      Path closed = closedName(now);
-      while (Files.exists(closed)) {
+      Path rotated = rotatedPath(now);
+      while (Files.exists(rotated)) {
         now = now.plusMillis(1);
-        closed = closedName(now);
+        rotated = rotatedPath(now);
       }
-      Files.move(active, closed);
+      Files.move(active, rotated);
       deleteOld(now);
     } catch (IOException e) {
       throw new RolloverFailure("cannot rotate " + active, e);
     }
   }
 
-  private Path closedName(Instant time) {
+  private Path rotatedPath(Instant time) {
     return active.resolveSibling(
         stem + "-" + TIME.format(time.atZone(ZoneId.systemDefault())) + extension);
   }
 
   private void deleteOld(Instant now) throws IOException {
-    List<Path> closed = closedFiles();
-    for (int i = 0; i < closed.size(); i++) {
+    List<Path> rotated = rotatedFiles();
+    for (int i = 0; i < rotated.size(); i++) {
       boolean tooMany = maxBackups > 0 && i >= maxBackups;
-      Instant modified = Files.getLastModifiedTime(closed.get(i)).toInstant();
+      Instant modified = Files.getLastModifiedTime(rotated.get(i)).toInstant();
       boolean tooOld = maxDays > 0 && modified.isBefore(now.minus(Duration.ofDays(maxDays)));
       if (tooMany || tooOld) {
-        Files.deleteIfExists(closed.get(i));
+        Files.deleteIfExists(rotated.get(i));
       }
     }
   }
 
   /** Returns the rotated files, newest first. Their names sort by time. */
-  private List<Path> closedFiles() throws IOException {
+  private List<Path> rotatedFiles() throws IOException {
     Pattern name =
         Pattern.compile(Pattern.quote(stem) + "-" + TIME_PATTERN + Pattern.quote(extension));
     try (Stream<Path> files = Files.list(Objects.requireNonNull(active.getParent()))) {

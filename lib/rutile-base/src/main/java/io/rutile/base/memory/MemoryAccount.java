@@ -39,13 +39,13 @@ public interface MemoryAccount {
     if (needed <= array.length) {
       return array;
     }
-    long largest = Integer.MAX_VALUE - 8;
-    if (needed > largest) {
+    long maxLength = Integer.MAX_VALUE - 8;
+    if (needed > maxLength) {
       reserve(needed); // Lets an account with a limit throw its own error first.
       throw new IllegalStateException("a buffer cannot hold " + needed + " bytes");
     }
     // Large arrays grow by only half, because unused capacity also counts against the limit.
     long grown = array.length + (long) (array.length < 1 << 20 ? array.length : array.length / 2);
-    return resize(array, (int) Math.min(largest, Math.max(needed, grown)));
+    return resize(array, (int) Math.min(maxLength, Math.max(needed, grown)));
   }
 }

@@ -67,13 +67,13 @@ public record MemoryBudget(
     PD_WATCH_EVENTS(2, 1, 0, NO_MAX);
 
     private final int sixtyFourths;
-    private final double peak;
+    private final double peakFactor;
     private final long minMib;
     private final long maxMib;
 
-    Share(int sixtyFourths, double peak, long minMib, long maxMib) {
+    Share(int sixtyFourths, double peakFactor, long minMib, long maxMib) {
       this.sixtyFourths = sixtyFourths;
-      this.peak = peak;
+      this.peakFactor = peakFactor;
       this.minMib = minMib;
       this.maxMib = maxMib;
     }
@@ -89,23 +89,23 @@ public record MemoryBudget(
 
     /** Returns the maximum heap usage under this quota, which may exceed the quota itself. */
     public long peakBytes(long heapBytes) {
-      return (long) (peak * bytes(heapBytes));
+      return (long) (peakFactor * bytes(heapBytes));
     }
   }
 
   /** Returns the default budget for the given memory limit and heap size. */
   public static MemoryBudget of(long memoryBytes, long heapBytes) {
-    long rest = Math.max(0, memoryBytes - heapBytes);
-    long direct = Math.min(heapBytes, Math.max(64 * MIB, rest / 6));
+    long nonHeapBytes = Math.max(0, memoryBytes - heapBytes);
+    long direct = Math.min(heapBytes, Math.max(64 * MIB, nonHeapBytes / 6));
     long overhead = 192 * MIB + heapBytes / 16 + rowCacheBytes(heapBytes);
-    return new MemoryBudget(memoryBytes, heapBytes, direct, 0, 0, overhead).withMemtables(rest / 6);
+    return new MemoryBudget(memoryBytes, heapBytes, direct, 0, 0, overhead).withMemtables(nonHeapBytes / 6);
   }
 
   /** Resizes the memtables, and adjusts the block cache to compensate. */
   public MemoryBudget withMemtables(long bytes) {
-    long rest = memoryBytes - heapBytes;
-    long left = rest - rest / 12 - directBytes - overheadBytes - bytes;
-    long cache = Math.max(8 * MIB, Math.min(left, memoryBytes / 100 * 45));
+    long nonHeapBytes = memoryBytes - heapBytes;
+    long availableBytes = nonHeapBytes - nonHeapBytes / 12 - directBytes - overheadBytes - bytes;
+    long cache = Math.max(8 * MIB, Math.min(availableBytes, memoryBytes / 100 * 45));
     return new MemoryBudget(memoryBytes, heapBytes, directBytes, bytes, cache, overheadBytes);
   }
 
@@ -124,8 +124,8 @@ public record MemoryBudget(
    * gets small caches.
    */
   public MemoryBudget sharedBy(int servers) {
-    long each = memoryBytes / servers;
-    return of(each, Math.min(heapBytes, Math.max(96 * MIB, each / 3)));
+    long perServerBytes = memoryBytes / servers;
+    return of(perServerBytes, Math.min(heapBytes, Math.max(96 * MIB, perServerBytes / 3)));
   }
 
   public long totalBytes() {

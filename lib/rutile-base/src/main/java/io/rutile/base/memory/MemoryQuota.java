@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class MemoryQuota {
   /** Enough for a write of the largest Raft entry, however small the quota is. */
-  private static final long MESSAGE_BYTES_MIN = 32 << 20;
+  private static final long MIN_MESSAGE_LIMIT_BYTES = 32 << 20;
 
   private final AtomicLong used = new AtomicLong();
   private volatile long limit;
@@ -39,7 +39,7 @@ public final class MemoryQuota {
     return used.get();
   }
 
-  public boolean isUsedUp() {
+  public boolean isExhausted() {
     return used.get() >= limit;
   }
 
@@ -58,19 +58,19 @@ public final class MemoryQuota {
    *
    * @param freeBytes the unused quota before this reservation
    */
-  public static boolean fitsShare(long heldByConnection, long bytes, long freeBytes) {
+  public static boolean fitsFairShare(long heldByConnection, long bytes, long freeBytes) {
     return bytes + (heldByConnection == 0 ? 0 : heldByConnection + bytes) <= freeBytes;
   }
 
   /**
-   * Acquires {@code bytes} more for a request that already holds {@code held}. Large requests that
+   * Acquires {@code bytes} more for a request that already holds {@code heldBytes}. Large requests that
    * grow concurrently could starve each other forever, so one of them wins: a request may exceed
    * the limit while all others together hold at most half of it.
    */
-  public boolean tryGrow(long held, long bytes) {
-    long before = used.getAndAdd(bytes);
-    long most = limit;
-    if (before + bytes <= most || before - held <= most / 2) {
+  public boolean tryGrow(long heldBytes, long bytes) {
+    long usedBefore = used.getAndAdd(bytes);
+    long currentLimit = limit;
+    if (usedBefore + bytes <= currentLimit || usedBefore - heldBytes <= currentLimit / 2) {
       return true;
     }
     used.addAndGet(-bytes);
@@ -79,7 +79,7 @@ public final class MemoryQuota {
 
   /** Returns the maximum size of one request message, encoded or decoded. */
   public long messageLimitBytes() {
-    return Math.max(limit / 2, MESSAGE_BYTES_MIN);
+    return Math.max(limit / 2, MIN_MESSAGE_LIMIT_BYTES);
   }
 
   /**
@@ -101,7 +101,7 @@ public final class MemoryQuota {
   }
 
   /** Returns the error message for a request that does not fit now but may be retried. */
-  public String refusal() {
+  public String quotaExceededMessage() {
     return "memory quota exceeded: "
         + used.get()
         + " of "
@@ -110,7 +110,7 @@ public final class MemoryQuota {
   }
 
   /** Returns the error message for a request that needs {@code bytes} and so can never fit. */
-  public String tooLarge(long bytes) {
+  public String tooLargeMessage(long bytes) {
     return "request is too large: it needs at least "
         + bytes
         + " bytes of memory, more than one request may take of server.grpc-memory-pool-quota ("

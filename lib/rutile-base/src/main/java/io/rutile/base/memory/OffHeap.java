@@ -39,7 +39,7 @@ public final class OffHeap {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   /** Up to this length, a loop is faster than a bulk copy. */
-  private static final int SHORT_COPY = 128;
+  private static final int MAX_LOOP_COPY_BYTES = 128;
 
   private OffHeap() {}
 
@@ -84,19 +84,19 @@ public final class OffHeap {
     return bytes;
   }
 
-  public static void copyTo(long address, int length, byte[] into, int at) {
+  public static void copyTo(long address, int length, byte[] dest, int destOffset) {
     if (length < Long.BYTES) {
       for (int i = 0; i < length; i++) {
-        into[at + i] = getByte(address + i);
+        dest[destOffset + i] = getByte(address + i);
       }
-    } else if (length > SHORT_COPY) {
-      MemorySegment.copy(ALL, JAVA_BYTE, address, into, at, length);
+    } else if (length > MAX_LOOP_COPY_BYTES) {
+      MemorySegment.copy(ALL, JAVA_BYTE, address, dest, destOffset, length);
     } else {
       int last = length - Long.BYTES;
       for (int i = 0; i < last; i += Long.BYTES) {
-        HEAP_LONG.set(into, at + i, getLong(address + i));
+        HEAP_LONG.set(dest, destOffset + i, getLong(address + i));
       }
-      HEAP_LONG.set(into, at + last, getLong(address + last));
+      HEAP_LONG.set(dest, destOffset + last, getLong(address + last));
     }
   }
 
@@ -110,7 +110,7 @@ public final class OffHeap {
       for (int i = 0; i < length; i++) {
         putByte(to + i, getByte(from + i));
       }
-    } else if (length > SHORT_COPY) {
+    } else if (length > MAX_LOOP_COPY_BYTES) {
       MemorySegment.copy(ALL, from, ALL, to, length);
     } else {
       int last = length - Long.BYTES;
@@ -158,9 +158,9 @@ public final class OffHeap {
 
   /** Unsigned lexicographic order, the order of keys. */
   public static int compare(long a, int lengthA, long b, int lengthB) {
-    int equal = mismatch(a, lengthA, b, lengthB);
-    return equal == lengthA || equal == lengthB
+    int commonPrefix = mismatch(a, lengthA, b, lengthB);
+    return commonPrefix == lengthA || commonPrefix == lengthB
         ? lengthA - lengthB
-        : Byte.compareUnsigned(getByte(a + equal), getByte(b + equal));
+        : Byte.compareUnsigned(getByte(a + commonPrefix), getByte(b + commonPrefix));
   }
 }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OffHeapBuffer implements AutoCloseable {
   private static final int INITIAL_BYTES = 512;
-  private static final int POOLED_BYTES_MAX = 64 << 10;
-  private static final AtomicReferenceArray<@Nullable MemorySegment> IDLE =
+  private static final int MAX_POOLED_BYTES = 64 << 10;
+  private static final AtomicReferenceArray<@Nullable MemorySegment> POOL =
       new AtomicReferenceArray<>(64);
 
   /** Allocated lazily, because a scan rarely uses most of its buffers. */
@@ -22,9 +22,9 @@ public final class OffHeapBuffer implements AutoCloseable {
   private long address;
   private long capacity = -1;
 
-  private static MemorySegment idle() {
-    for (int slot = 0; slot < IDLE.length(); slot++) {
-      MemorySegment pooled = IDLE.get(slot) == null ? null : IDLE.getAndSet(slot, null);
+  private static MemorySegment takeFromPool() {
+    for (int slot = 0; slot < POOL.length(); slot++) {
+      MemorySegment pooled = POOL.get(slot) == null ? null : POOL.getAndSet(slot, null);
       if (pooled != null) {
         return pooled;
       }
@@ -45,7 +45,7 @@ public final class OffHeapBuffer implements AutoCloseable {
   }
 
   private void grow(int bytes) {
-    MemorySegment grown = memory == null ? idle() : memory;
+    MemorySegment grown = memory == null ? takeFromPool() : memory;
     if (bytes > grown.byteSize()) {
       grown = Arena.ofAuto().allocate(Math.max(bytes, 2 * grown.byteSize()), Long.BYTES);
     }
@@ -63,14 +63,14 @@ public final class OffHeapBuffer implements AutoCloseable {
   /** The buffer must not be used afterwards. */
   @Override
   public void close() {
-    MemorySegment held = memory;
+    MemorySegment segment = memory;
     memory = null;
     capacity = -1;
-    if (held == null || held.byteSize() > POOLED_BYTES_MAX) {
+    if (segment == null || segment.byteSize() > MAX_POOLED_BYTES) {
       return;
     }
-    for (int slot = 0; slot < IDLE.length(); slot++) {
-      if (IDLE.get(slot) == null && IDLE.compareAndSet(slot, null, held)) {
+    for (int slot = 0; slot < POOL.length(); slot++) {
+      if (POOL.get(slot) == null && POOL.compareAndSet(slot, null, segment)) {
         return;
       }
     }

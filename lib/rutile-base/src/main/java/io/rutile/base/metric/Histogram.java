@@ -97,9 +97,9 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
 
     /** Observes the same value {@code times} times. */
     public void observe(double value, int times) {
-      int at = Arrays.binarySearch(bounds, value);
+      int index = Arrays.binarySearch(bounds, value);
       int stripe = ((int) Thread.currentThread().threadId() & (STRIPES - 1)) * stripeLength();
-      cells.getAndAdd(stripe + 1 + (at >= 0 ? at : -at - 1), times);
+      cells.getAndAdd(stripe + 1 + (index >= 0 ? index : -index - 1), times);
       long sum;
       do {
         sum = cells.get(stripe);

@@ -24,7 +24,7 @@ public final class MetricRegistry {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final Map<String, MetricFamily<?>> families = new ConcurrentHashMap<>();
   private final ReadingsCollector readings = new ReadingsCollector();
-  private volatile boolean brief;
+  private volatile boolean omitZeroSeries;
 
   public MetricRegistry() {
     registry.register(readings);
@@ -58,17 +58,17 @@ public final class MetricRegistry {
   }
 
   /** Whether scrapes omit counters and histograms that are still zero. */
-  public void setBrief(boolean changed) {
-    brief = changed;
+  public void setOmitZeroSeries(boolean omit) {
+    omitZeroSeries = omit;
   }
 
   /** Everything in the Prometheus text format 0.0.4. */
   public void scrape(OutputStream out) throws IOException {
     MetricSnapshots all = registry.scrape();
-    PrometheusTextFormatWriter.create().write(out, brief ? used(all) : all);
+    PrometheusTextFormatWriter.create().write(out, omitZeroSeries ? withoutZeroSeries(all) : all);
   }
 
-  private MetricSnapshots used(MetricSnapshots all) {
+  private MetricSnapshots withoutZeroSeries(MetricSnapshots all) {
     return new MetricSnapshots(
         all.stream()
             .map(metric ->

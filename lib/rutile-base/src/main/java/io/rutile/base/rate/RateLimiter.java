@@ -16,7 +16,7 @@ public final class RateLimiter {
   private long lastRate;
 
   /** The time at which the bytes reserved so far have been paid for at the current rate. */
-  private long freeNanos;
+  private long nextFreeNanos;
 
   /**
    * @param bytesPerSecond the current limit, read at each reservation; 0 for none
@@ -56,9 +56,9 @@ public final class RateLimiter {
   public synchronized long reserveOnCredit(long bytes, long maxDelayNanos) {
     long rate = bytesPerSecond.getAsLong();
     long now = clock.monotonicNanos();
-    long delay = rate == lastRate && rate > 0 ? Math.clamp(freeNanos - now, 0, maxDelayNanos) : 0;
+    long delay = rate == lastRate && rate > 0 ? Math.clamp(nextFreeNanos - now, 0, maxDelayNanos) : 0;
     lastRate = rate;
-    freeNanos = now + delay + costNanos(bytes);
+    nextFreeNanos = now + delay + costNanos(bytes);
     return delay;
   }
 

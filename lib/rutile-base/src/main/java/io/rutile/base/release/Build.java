@@ -14,7 +14,7 @@ public final class Build {
           Build.class.getPackage().getImplementationVersion(), "development");
 
   /** What stores and PD members report as their {@code git_hash}. */
-  public static final String GIT_HASH = StoreProgram.MARK + "-" + VERSION;
+  public static final String GIT_HASH = StoreProgram.GIT_HASH_PREFIX + "-" + VERSION;
 
   /** Both versions, for display. */
   public static final String DESCRIPTION =

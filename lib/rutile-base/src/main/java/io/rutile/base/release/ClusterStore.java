@@ -8,13 +8,13 @@ package io.rutile.base.release;
 public record ClusterStore(String name, StoreProgram program, String version) {
   @Override
   public String toString() {
-    String runs =
+    String programName =
         switch (program) {
           case RUTILE -> "Rutile";
           case FIRST_RUTILE -> "Rutile's first release";
           case TIKV -> "TiKV";
           case TIFLASH -> "TiFlash";
         };
-    return name + ", which runs " + runs + " " + version;
+    return name + ", which runs " + programName + " " + version;
   }
 }

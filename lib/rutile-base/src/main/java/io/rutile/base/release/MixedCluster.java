@@ -7,10 +7,10 @@ import java.util.Optional;
  * rejected before any region has a peer on it.
  */
 public final class MixedCluster {
-  private static final ReleaseVersion OLDEST = new ReleaseVersion(6, 5, 0);
+  private static final ReleaseVersion MIN_TIKV_VERSION = new ReleaseVersion(6, 5, 0);
 
   /** The first TiKV release whose compatibility has not been checked. */
-  private static final ReleaseVersion UNKNOWN = new ReleaseVersion(10, 0, 0);
+  private static final ReleaseVersion FIRST_UNCHECKED_VERSION = new ReleaseVersion(10, 0, 0);
 
   /** The versions for which {@link #isKnown} holds, for error messages. */
   public static final String KNOWN_VERSIONS = OLDEST + " to 9.x";
@@ -21,9 +21,9 @@ public final class MixedCluster {
    * Returns the reason why {@code joining} may not share a cluster with {@code existing}, or empty
    * if it may.
    */
-  public static Optional<String> refusal(ClusterStore joining, ClusterStore existing) {
+  public static Optional<String> incompatibility(ClusterStore joining, ClusterStore existing) {
     if (joining.program() == StoreProgram.TIKV && existing.program().isRutile()) {
-      return refusal(existing, joining);
+      return incompatibility(existing, joining);
     }
     if (!joining.program().isRutile() || existing.program() != StoreProgram.TIKV) {
       return Optional.empty();
@@ -31,7 +31,7 @@ public final class MixedCluster {
     if (joining.program() == StoreProgram.FIRST_RUTILE) {
       return Optional.of(joining + ", must be upgraded before it can share regions with TiKV");
     }
-    return isKnown(existing.version())
+    return isSupported(existing.version())
         ? Optional.empty()
         : Optional.of(existing + ": mixed clusters are supported only with TiKV " + KNOWN_VERSIONS);
   }
@@ -39,6 +39,6 @@ public final class MixedCluster {
   /** Whether Rutile can share a cluster with this TiKV version, and stand in for it. */
   public static boolean isKnown(String version) {
     ReleaseVersion parsed = ReleaseVersion.parse(version);
-    return parsed != null && parsed.compareTo(OLDEST) >= 0 && parsed.compareTo(UNKNOWN) < 0;
+    return parsed != null && parsed.compareTo(MIN_TIKV_VERSION) >= 0 && parsed.compareTo(FIRST_UNCHECKED_VERSION) < 0;
   }
 }

@@ -13,12 +13,12 @@ public record ReleaseVersion(int major, int minor, int patch)
   /** The release of TiKV and PD whose protocol Rutile speaks. */
   public static final ReleaseVersion CURRENT = new ReleaseVersion(8, 5, 0);
 
-  private static final Pattern FORM =
+  private static final Pattern PATTERN =
       Pattern.compile("v?(\\d{1,6})\\.(\\d{1,6})\\.(\\d{1,6})([-+].*)?");
 
   /** Returns null if the text is not a version. */
   public static @Nullable ReleaseVersion parse(String text) {
-    Matcher matcher = FORM.matcher(text.trim());
+    Matcher matcher = PATTERN.matcher(text.trim());
     return matcher.matches()
         ? new ReleaseVersion(
             Integer.parseInt(matcher.group(1)),

@@ -13,7 +13,7 @@ public enum StoreProgram {
   TIFLASH;
 
   /** The prefix of {@link Build#GIT_HASH} in every release except the first. */
-  static final String MARK = "rutile";
+  static final String GIT_HASH_PREFIX = "rutile";
 
   /**
    * @param gitHash the Git hash as the store reported it
@@ -26,7 +26,7 @@ public enum StoreProgram {
     if (gitHash.isEmpty()) {
       return FIRST_RUTILE;
     }
-    return gitHash.startsWith(MARK) ? RUTILE : TIKV;
+    return gitHash.startsWith(GIT_HASH_PREFIX) ? RUTILE : TIKV;
   }
 
   public boolean isRutile() {

@@ -36,12 +36,12 @@ public final class Causes {
     return describe(failure, subject.toString());
   }
 
-  private static String describe(Throwable failure, String named) {
+  private static String describe(Throwable failure, String subject) {
     return switch (innermostIo(failure)) {
-      case FileSystemException e when e.getFile() == null || e.getFile().equals(named) -> reason(e);
+      case FileSystemException e when e.getFile() == null || e.getFile().equals(subject) -> reason(e);
       case FileSystemException e -> e.getFile() + ": " + reason(e);
       case UnknownHostException _, UnresolvedAddressException _ -> "unknown host";
-      case ConnectException e when isRefusal(e) -> "connection refused";
+      case ConnectException e when isConnectionRefused(e) -> "connection refused";
       case Throwable other when other.getMessage() == null -> other.getClass().getSimpleName();
       case Throwable other -> String.valueOf(other.getMessage());
     };
@@ -63,7 +63,7 @@ public final class Causes {
     return found;
   }
 
-  private static boolean isRefusal(ConnectException e) {
+  private static boolean isConnectionRefused(ConnectException e) {
     String message = e.getMessage();
     return message == null || message.contains("refused");
   }

@@ -29,7 +29,7 @@ public interface Fatal {
       try {
         LoggerFactory.getLogger(Fatal.class).error(FATAL, reason, cause);
       } finally {
-        ProcessEnd.now(EXIT_STATUS);
+        ProcessExit.halt(EXIT_STATUS);
       }
     };
   }

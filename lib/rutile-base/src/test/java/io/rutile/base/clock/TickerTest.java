@@ -11,21 +11,21 @@ class TickerTest {
 
   @Test
   void ticksOncePerPeriod() {
-    assertThat(ticker.take()).isFalse();
+    assertThat(ticker.tryTick()).isFalse();
     clock.advanceMillis(99);
-    assertThat(ticker.take()).isFalse();
+    assertThat(ticker.tryTick()).isFalse();
     clock.advanceMillis(1);
-    assertThat(ticker.take()).isTrue();
-    assertThat(ticker.take()).isFalse();
+    assertThat(ticker.tryTick()).isTrue();
+    assertThat(ticker.tryTick()).isFalse();
   }
 
   @Test
   void missedTicksAreDropped() {
     clock.advanceMillis(950);
-    assertThat(ticker.take()).isTrue();
+    assertThat(ticker.tryTick()).isTrue();
     assertThat(ticker.nextNanos() - clock.monotonicNanos())
         .isEqualTo(Duration.ofMillis(100).toNanos());
     clock.advanceMillis(99);
-    assertThat(ticker.take()).isFalse();
+    assertThat(ticker.tryTick()).isFalse();
   }
 }

@@ -41,14 +41,14 @@ class SortedTreeTest {
       byte[] key, SortedTree<String> tree, TreeMap<byte[], String> model) {
     assertThat(tree.size()).isEqualTo(model.size());
     assertThat(tree.get(key)).isEqualTo(model.get(key));
-    assertThat(value(tree.atOrBefore(key))).isEqualTo(value(model.floorEntry(key)));
-    assertThat(value(tree.before(key))).isEqualTo(value(model.lowerEntry(key)));
-    assertThat(value(tree.atOrAfter(key))).isEqualTo(value(model.ceilingEntry(key)));
-    assertThat(value(tree.after(key))).isEqualTo(value(model.higherEntry(key)));
+    assertThat(value(tree.floorEntry(key))).isEqualTo(value(model.floorEntry(key)));
+    assertThat(value(tree.lowerEntry(key))).isEqualTo(value(model.lowerEntry(key)));
+    assertThat(value(tree.ceilingEntry(key))).isEqualTo(value(model.ceilingEntry(key)));
+    assertThat(value(tree.higherEntry(key))).isEqualTo(value(model.higherEntry(key)));
     int rank = tree.rank(key);
     assertThat(rank).isEqualTo(model.headMap(key).size());
     if (rank < tree.size()) {
-      assertThat(tree.at(rank).value).isEqualTo(value(model.ceilingEntry(key)));
+      assertThat(tree.getByRank(rank).value).isEqualTo(value(model.ceilingEntry(key)));
     }
     List<String> visited = new ArrayList<>();
     tree.forEachFrom(key, value -> visited.add(value) && visited.size() < 5);

@@ -215,7 +215,7 @@ class ConfigMapperTest {
         mapper.change(SampleConfig.defaults(), Map.of("counter", "8", "net.max-message", "2MB"));
     assertThat(changed.counter()).isEqualTo(8);
     assertThat(changed.net().maxMessage()).isEqualTo(new ReadableSize(2 << 20));
-    assertThat(mapper.differences(SampleConfig.defaults(), changed))
+    assertThat(mapper.changedKeys(SampleConfig.defaults(), changed))
         .containsExactlyInAnyOrder("counter", "net.max-message");
 
     assertRefused(

@@ -71,7 +71,7 @@ class LoggingTest {
   void aLoggerCanHaveItsOwnFile() throws Exception {
     Path file = start("info", "text");
     Path own = dir.resolve("slow.log");
-    Logging.separate("slow", own.toString(), LogConfig.defaults());
+    Logging.redirectToFile("slow", own.toString(), LogConfig.defaults());
     LoggerFactory.getLogger("slow").warn("took long");
     log.info("welcome");
     Logging.flush();

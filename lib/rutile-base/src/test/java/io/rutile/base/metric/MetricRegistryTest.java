@@ -35,7 +35,7 @@ class MetricRegistryTest {
     registry.gauge("tikv_pd_pending_heartbeat_total", "Waiting").labels().set(0);
     registry.readings(sink -> sink.put("tikv_engine_pending_compaction_bytes", Map.of(), 0));
     assertThat(text()).contains("lock_wait", "tikv_pd_request_duration_seconds");
-    registry.setBrief(true);
+    registry.setOmitZeroSeries(true);
     assertThat(text())
         .contains("write", "tikv_pd_pending_heartbeat_total 0", "pending_compaction_bytes 0")
         .doesNotContain("lock_wait", "tikv_pd_request_duration_seconds");

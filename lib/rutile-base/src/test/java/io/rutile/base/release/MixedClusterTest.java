@@ -30,8 +30,8 @@ class MixedClusterTest {
   @Test
   void onlyKnownTikvReleasesCanShareAClusterWithRutile() {
     for (String version : new String[] {"6.5.0", "v7.5.3", "8.5.0", "9.0.0-beta.2"}) {
-      assertThat(MixedCluster.refusal(RUTILE, tikv(version))).as(version).isEmpty();
-      assertThat(MixedCluster.refusal(tikv(version), RUTILE)).as(version).isEmpty();
+      assertThat(MixedCluster.incompatibility(RUTILE, tikv(version))).as(version).isEmpty();
+      assertThat(MixedCluster.incompatibility(tikv(version), RUTILE)).as(version).isEmpty();
     }
     for (String version : new String[] {"6.4.9", "5.0.0", "10.0.0", "nightly", ""}) {
       Optional<String> why =
@@ -39,19 +39,19 @@ class MixedClusterTest {
               "store 4, which runs TiKV "
                   + version
                   + ": mixed clusters are supported only with TiKV 6.5.0 to 9.x");
-      assertThat(MixedCluster.refusal(RUTILE, tikv(version))).isEqualTo(why);
-      assertThat(MixedCluster.refusal(tikv(version), RUTILE)).isEqualTo(why);
+      assertThat(MixedCluster.incompatibility(RUTILE, tikv(version))).isEqualTo(why);
+      assertThat(MixedCluster.incompatibility(tikv(version), RUTILE)).isEqualTo(why);
     }
   }
 
   @Test
   void theFirstReleaseCannotShareAClusterWithTikv() {
-    assertThat(MixedCluster.refusal(FIRST, tikv("8.5.0")))
-        .isEqualTo(MixedCluster.refusal(tikv("8.5.0"), FIRST))
+    assertThat(MixedCluster.incompatibility(FIRST, tikv("8.5.0")))
+        .isEqualTo(MixedCluster.incompatibility(tikv("8.5.0"), FIRST))
         .hasValueSatisfying(why -> assertThat(why).contains("must be upgraded"));
-    assertThat(MixedCluster.refusal(RUTILE, FIRST)).isEmpty();
-    assertThat(MixedCluster.refusal(FIRST, RUTILE)).isEmpty();
-    assertThat(MixedCluster.refusal(tikv("5.0.0"), tikv("8.5.0"))).isEmpty();
-    assertThat(MixedCluster.refusal(RUTILE, store(StoreProgram.TIFLASH, "5.0.0"))).isEmpty();
+    assertThat(MixedCluster.incompatibility(RUTILE, FIRST)).isEmpty();
+    assertThat(MixedCluster.incompatibility(FIRST, RUTILE)).isEmpty();
+    assertThat(MixedCluster.incompatibility(tikv("5.0.0"), tikv("8.5.0"))).isEmpty();
+    assertThat(MixedCluster.incompatibility(RUTILE, store(StoreProgram.TIFLASH, "5.0.0"))).isEmpty();
   }
 }

@@ -55,13 +55,13 @@ public final class ChannelPool implements AutoCloseable {
    */
   private static final int RETRY_BUFFER_BYTES = 16 << 10;
 
-  private static final long CLOSE_SECONDS_MAX = 5;
+  private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   /**
    * The connect timeout. With Netty's default of 30 s, a channel would keep trying a deleted pod's
    * IP address long after DNS has changed.
    */
-  private static final int CONNECT_MILLIS = 3_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
   /**
    * The idle timeout of forwarding connections. A spike in clients leaves many connections open,
@@ -86,7 +86,7 @@ public final class ChannelPool implements AutoCloseable {
   private final Map<String, Long> lastMismatchNanos = new ConcurrentHashMap<>();
 
   private final Set<Channel> sockets = ConcurrentHashMap.newKeySet();
-  private volatile boolean directSenders;
+  private volatile boolean directSendersAllowed;
   private volatile boolean forwarding;
 
   public ChannelPool(ChannelOptions options) {
@@ -130,9 +130,9 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /** A connection to the address that is dedicated to one purpose. */
-  public ManagedChannel channel(String address, String use) {
+  public ManagedChannel channel(String address, String purpose) {
     String target = withoutScheme(address);
-    ManagedChannel channel = channels.computeIfAbsent(target + '#' + use, key -> open(target));
+    ManagedChannel channel = channels.computeIfAbsent(target + '#' + purpose, key -> open(target));
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       channel.resetConnectBackoff();
     }
@@ -148,10 +148,10 @@ public final class ChannelPool implements AutoCloseable {
    * Returns a channel whose calls are accepted only by {@code target}. A call that reaches another
    * server fails with a {@link WrongServerException} as its cause, and the name is resolved again.
    */
-  public io.grpc.Channel channel(ServerTarget target, String use) {
+  public io.grpc.Channel channel(ServerTarget target, String purpose) {
     return ClientInterceptors.intercept(
-        channel(target.address(), target.storeId() + "#" + use),
-        new IdentityCheck.Caller(target, this));
+        channel(target.address(), target.storeId() + "#" + purpose),
+        new IdentityCheck.ClientSide(target, this));
   }
 
   /** Reports that another server answered at the target's address, and reconnects. */
@@ -188,7 +188,7 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /** Closes the channels to a removed server, cancelling their calls. */
-  public void forget(ServerTarget target) {
+  public void closeChannels(ServerTarget target) {
     String prefix = keyPrefix(target);
     lastReconnectNanos.remove(prefix);
     lastMismatchNanos.remove(prefix);
@@ -205,7 +205,7 @@ public final class ChannelPool implements AutoCloseable {
 
   /** Turns {@link #directSender} on. */
   public void allowDirectSenders() {
-    directSenders = true;
+    directSendersAllowed = true;
   }
 
   /**
@@ -217,7 +217,7 @@ public final class ChannelPool implements AutoCloseable {
    *     compresses or has no event loops of its own
    */
   public @Nullable DirectSender directSender(ClientCall<?, ?> call) {
-    if (!directSenders || options.gzip() != null) {
+    if (!directSendersAllowed || options.gzip() != null) {
       return null;
     }
     Attributes transport = call.getAttributes();
@@ -260,7 +260,7 @@ public final class ChannelPool implements AutoCloseable {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(UnresolvedNames.TARGET)
             .nameResolverFactory(HostResolver.factory(target, dns))
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .directExecutor()
             .keepAliveTime(options.keepAliveMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(options.keepAliveTimeoutMillis(), TimeUnit.MILLISECONDS)
@@ -299,7 +299,7 @@ public final class ChannelPool implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
     for (ManagedChannel channel : channels.values()) {
       try {
-        channel.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+        channel.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;

@@ -14,17 +14,17 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
  * loop.
  */
 final class CopiedFrames extends Http2FrameListenerDecorator {
-  private CopiedFrames(Http2FrameListener grpc) {
-    super(grpc);
+  private CopiedFrames(Http2FrameListener delegate) {
+    super(delegate);
   }
 
   @Override
   public int onDataRead(
-      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean last)
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     ByteBuf copy = ctx.alloc().ioBuffer(data.readableBytes()).writeBytes(data.duplicate());
     try {
-      return super.onDataRead(ctx, streamId, copy, padding, last);
+      return super.onDataRead(ctx, streamId, copy, padding, endOfStream);
     } finally {
       copy.release();
     }

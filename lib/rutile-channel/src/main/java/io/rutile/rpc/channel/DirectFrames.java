@@ -40,27 +40,27 @@ public final class DirectFrames {
   }
 
   /** Reserves flow-control window for a message, if it can be sent immediately in one frame. */
-  public static boolean reserve(
+  public static boolean tryReserve(
       Channel socket, Http2Connection connection, Http2Stream stream, int messageBytes) {
-    Http2RemoteFlowController windows = connection.remote().flowController();
+    Http2RemoteFlowController flowController = connection.remote().flowController();
     long length = PREFIX_BYTES + (long) messageBytes;
     if (length > MAX_PAYLOAD_BYTES
         || !stream.state().localSideOpen()
         || !socket.isWritable()
-        || length > windows.windowSize(stream)
-        || length > windows.windowSize(connection.connectionStream())) {
+        || length > flowController.windowSize(stream)
+        || length > flowController.windowSize(connection.connectionStream())) {
       return false;
     }
     try {
-      windows.incrementWindowSize(stream, (int) -length);
-      windows.incrementWindowSize(connection.connectionStream(), (int) -length);
+      flowController.incrementWindowSize(stream, (int) -length);
+      flowController.incrementWindowSize(connection.connectionStream(), (int) -length);
     } catch (Http2Exception e) {
       throw new IllegalStateException("failed to shrink a flow-control window", e);
     }
     return true;
   }
 
-  /** Sends a message after a successful {@link #reserve}. */
+  /** Sends a message after a successful {@link #tryReserve}. */
   public static void sendMessage(ChannelHandlerContext context, int streamId, byte[] message) {
     ByteBuf frame = frame(context, Http2FrameTypes.DATA, streamId, PREFIX_BYTES + message.length);
     send(context, frame.writeByte(0).writeInt(message.length).writeBytes(message));

@@ -55,7 +55,7 @@ public final class DirectSender {
     }
     return stream != null
         && !connection.remote().flowController().hasFlowControlled(stream)
-        && DirectFrames.reserve(context.channel(), connection, stream, messageBytes);
+        && DirectFrames.tryReserve(context.channel(), connection, stream, messageBytes);
   }
 
   public void send(byte[] message) {

@@ -18,9 +18,9 @@ import io.grpc.ServerInterceptor;
  * accept gzip ({@code server.grpc-compression-type} and {@code
  * server.grpc-min-message-size-to-compress}). Incoming messages are decompressed regardless.
  *
- * @param fromBytes the minimum size of a message to compress
+ * @param minMessageBytes the minimum size of a message to compress
  */
-public record Gzip(int fromBytes) implements ClientInterceptor, ServerInterceptor {
+public record Gzip(int minMessageBytes) implements ClientInterceptor, ServerInterceptor {
   private static final String NAME = "gzip";
 
   @Override
@@ -54,6 +54,6 @@ public record Gzip(int fromBytes) implements ClientInterceptor, ServerIntercepto
    * A message that is not a protobuf object, such as a batch of responses, is assumed to be large.
    */
   private boolean shouldCompress(Object message) {
-    return !(message instanceof MessageLite known) || known.getSerializedSize() >= fromBytes;
+    return !(message instanceof MessageLite proto) || proto.getSerializedSize() >= minMessageBytes;
   }
 }

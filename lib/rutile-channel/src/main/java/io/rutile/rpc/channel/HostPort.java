@@ -25,9 +25,9 @@ public record HostPort(String host, int port) {
    * @throws IllegalArgumentException if the address is malformed
    */
   public static HostPort parse(String address) {
-    Matcher parts = match(address);
-    String port = parts.group("port");
-    return new HostPort(parts.group("host"), port == null ? -1 : Integer.parseInt(port));
+    Matcher matcher = match(address);
+    String port = matcher.group("port");
+    return new HostPort(matcher.group("host"), port == null ? -1 : Integer.parseInt(port));
   }
 
   /**
@@ -41,20 +41,20 @@ public record HostPort(String host, int port) {
     if (uri.getHost() != null) {
       return uri;
     }
-    Matcher parts = match(url);
-    String ip = InetAddress.getByName(parts.group("host")).getHostAddress();
+    Matcher matcher = match(url);
+    String ip = InetAddress.getByName(matcher.group("host")).getHostAddress();
     return URI.create(
-        url.substring(0, parts.start("host"))
+        url.substring(0, matcher.start("host"))
             + (ip.contains(":") ? "[" + ip + "]" : ip)
-            + url.substring(parts.end("host")));
+            + url.substring(matcher.end("host")));
   }
 
   private static Matcher match(String address) {
-    Matcher parts = ADDRESS.matcher(address);
-    if (!parts.matches()
-        || (parts.group("port") != null && Integer.parseInt(parts.group("port")) > 65_535)) {
+    Matcher matcher = ADDRESS.matcher(address);
+    if (!matcher.matches()
+        || (matcher.group("port") != null && Integer.parseInt(matcher.group("port")) > 65_535)) {
       throw new IllegalArgumentException("invalid address \"" + address + "\": expected host:port");
     }
-    return parts;
+    return matcher;
   }
 }

@@ -33,7 +33,7 @@ public final class IdentityCheck implements ServerInterceptor {
    * Matches the mismatch errors of this class, and those of servers that ignore the headers but
    * check the IDs in each message.
    */
-  private static final Pattern REFUSAL =
+  private static final Pattern MISMATCH_ERROR =
       Pattern.compile(
           "(cluster|store|member) ID mismatch|mismatch cluster id|to store id|StoreNotMatch"
               + "|heartbeat from store");
@@ -69,46 +69,46 @@ public final class IdentityCheck implements ServerInterceptor {
   }
 
   /** Returns an error message if the HTTP headers name another server, or else null. */
-  public @Nullable String refusal(Function<String, @Nullable String> headers) {
-    return refusal(
+  public @Nullable String findMismatch(Function<String, @Nullable String> headers) {
+    return findMismatch(
         headers.apply(CLUSTER.name()), headers.apply(STORE.name()), headers.apply(MEMBER.name()));
   }
 
-  private @Nullable String refusal(
+  private @Nullable String findMismatch(
       @Nullable String cluster, @Nullable String store, @Nullable String member) {
-    String refusal = mismatch("cluster", cluster, clusterId);
-    if (refusal == null) {
-      refusal = mismatch("store", store, storeId);
+    String error = mismatch("cluster", cluster, clusterId);
+    if (error == null) {
+      error = mismatch("store", store, storeId);
     }
-    return refusal == null ? mismatch("member", member, () -> memberId) : refusal;
+    return error == null ? mismatch("member", member, () -> memberId) : error;
   }
 
   private static @Nullable String mismatch(
       String kind, @Nullable String expected, LongSupplier source) {
-    long own = expected == null || expected.equals("0") ? 0 : source.getAsLong();
-    return own == 0 || Long.toUnsignedString(own).equals(expected)
+    long actual = expected == null || expected.equals("0") ? 0 : source.getAsLong();
+    return actual == 0 || Long.toUnsignedString(actual).equals(expected)
         ? null
-        : describe(kind, String.valueOf(expected), own);
+        : mismatchMessage(kind, String.valueOf(expected), actual);
   }
 
   /** Formats a mismatch error, which makes the caller resolve the address again. */
-  public static String describe(String kind, String expected, long own) {
-    return kind + " ID mismatch: expected " + expected + ", reached " + Long.toUnsignedString(own);
+  public static String mismatchMessage(String kind, String expected, long actual) {
+    return kind + " ID mismatch: expected " + expected + ", reached " + Long.toUnsignedString(actual);
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    String refusal = refusal(headers.get(CLUSTER), headers.get(STORE), headers.get(MEMBER));
-    if (refusal == null) {
+    String error = findMismatch(headers.get(CLUSTER), headers.get(STORE), headers.get(MEMBER));
+    if (error == null) {
       return next.startCall(call, headers);
     }
-    call.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());
+    call.close(Status.UNAVAILABLE.withDescription(error), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
   /** The client side: sends the ID headers and reports mismatch errors to the pool. */
-  record Caller(ServerTarget target, ChannelPool pool) implements ClientInterceptor {
+  record ClientSide(ServerTarget target, ChannelPool pool) implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
         MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
@@ -139,7 +139,7 @@ public final class IdentityCheck implements ServerInterceptor {
         pool.reconnect(target);
       }
       String reason = status.getDescription();
-      if (reason == null || !REFUSAL.matcher(reason).lookingAt()) {
+      if (reason == null || !MISMATCH_ERROR.matcher(reason).lookingAt()) {
         return status;
       }
       pool.onWrongServer(target, reason);

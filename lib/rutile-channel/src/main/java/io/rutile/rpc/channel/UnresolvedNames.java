@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnresolvedNames {
   /** A strong reference: if the logger were garbage collected, its filter would be lost. */
-  private static final Logger CHANNELS = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+  private static final Logger CHANNEL_LOGGER = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   /** The target of all our channels, which gRPC's log lines name. */
   static final String TARGET = "dns:///rutile";
@@ -20,11 +20,11 @@ final class UnresolvedNames {
   private UnresolvedNames() {}
 
   static void silence() {
-    @Nullable Filter earlier = CHANNELS.getFilter();
-    CHANNELS.setFilter(event -> !isOurs(event) && (earlier == null || earlier.isLoggable(event)));
+    @Nullable Filter previousFilter = CHANNEL_LOGGER.getFilter();
+    CHANNEL_LOGGER.setFilter(event -> !isRutileLookupFailure(event) && (previousFilter == null || previousFilter.isLoggable(event)));
   }
 
-  private static boolean isOurs(LogRecord event) {
+  private static boolean isRutileLookupFailure(LogRecord event) {
     Object[] parameters = event.getParameters();
     return String.valueOf(event.getMessage()).contains("Failed to resolve name")
         && parameters != null

@@ -8,7 +8,7 @@ public final class WrongServerException extends Exception {
     super(message, null, false, false);
   }
 
-  public static boolean caused(Throwable failure) {
+  public static boolean isCauseOf(Throwable failure) {
     return Status.fromThrowable(failure).getCause() instanceof WrongServerException;
   }
 }

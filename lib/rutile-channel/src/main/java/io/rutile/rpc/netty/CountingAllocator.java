@@ -35,7 +35,7 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
 
   @Override
   protected final ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-    return new Counted(allocate(initialCapacity), maxCapacity).clear();
+    return new CountedBuffer(allocate(initialCapacity), maxCapacity).clear();
   }
 
   private ByteBuf allocate(int capacity) {
@@ -56,10 +56,10 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
   }
 
   /** A view of pooled memory with its own reference count, because the pool has no release hook. */
-  private final class Counted extends UnpooledDirectByteBuf {
+  private final class CountedBuffer extends UnpooledDirectByteBuf {
     private ByteBuf memory;
 
-    Counted(ByteBuf memory, int maxCapacity) {
+    CountedBuffer(ByteBuf memory, int maxCapacity) {
       super(CountingAllocator.this, memory.internalNioBuffer(0, memory.capacity()), maxCapacity);
       this.memory = memory;
     }
@@ -67,9 +67,9 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
     @Override
     public ByteBuf capacity(int newCapacity) {
       ByteBuf old = memory;
-      boolean moves = newCapacity != capacity();
+      boolean reallocates = newCapacity != capacity();
       super.capacity(newCapacity);
-      if (moves) {
+      if (reallocates) {
         free(old);
       }
       return this;
@@ -79,7 +79,7 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
     @Override
     protected CleanableDirectBuffer allocateDirectBuffer(int capacity) {
       memory = allocate(capacity);
-      return new Borrowed(memory.nioBuffer(0, capacity));
+      return new BorrowedBuffer(memory.nioBuffer(0, capacity));
     }
 
     @Override
@@ -100,7 +100,7 @@ public abstract class CountingAllocator extends AbstractByteBufAllocator {
     }
   }
 
-  private record Borrowed(ByteBuffer buffer) implements CleanableDirectBuffer {
+  private record BorrowedBuffer(ByteBuffer buffer) implements CleanableDirectBuffer {
     @Override
     public void clean() {}
   }

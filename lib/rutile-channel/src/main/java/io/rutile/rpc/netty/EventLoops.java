@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class EventLoops implements AutoCloseable {
   private static final long QUIET_MILLIS = 0;
-  private static final long CLOSE_MILLIS = 2_000;
+  private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 
   private final EventLoopGroup group;
   private final boolean epoll;
@@ -72,7 +72,7 @@ public final class EventLoops implements AutoCloseable {
    * Returns an executor that runs tasks at the end of the {@link #current} loop's iteration, after
    * its other tasks and before it polls again.
    */
-  public Executor afterPass() {
+  public Executor afterIteration() {
     return ((SingleThreadEventLoop) current())::executeAfterEventLoopIteration;
   }
 
@@ -88,7 +88,7 @@ public final class EventLoops implements AutoCloseable {
   @Override
   public void close() {
     group
-        .shutdownGracefully(QUIET_MILLIS, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
-        .awaitUninterruptibly(CLOSE_MILLIS);
+        .shutdownGracefully(QUIET_MILLIS, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+        .awaitUninterruptibly(CLOSE_TIMEOUT_MILLIS);
   }
 }

@@ -14,7 +14,7 @@ public final class ServerStartException extends RutileException {
   /** Translates a failure to bind. */
   public static ServerStartException cannotListen(String host, int port, IOException failure) {
     String address = host + ":" + port;
-    String text = rootText(failure);
+    String text = rootCauseMessage(failure);
     if (text.contains("Address already in use")) {
       return new ServerStartException(
           ErrorCodes.SERVER_ADDRESS_IN_USE,
@@ -25,7 +25,7 @@ public final class ServerStartException extends RutileException {
         ErrorCodes.SERVER_IO, "cannot listen on " + address + ": " + text, failure);
   }
 
-  private static String rootText(Throwable failure) {
+  private static String rootCauseMessage(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {
       root = root.getCause();

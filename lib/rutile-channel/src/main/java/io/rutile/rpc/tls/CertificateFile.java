@@ -42,7 +42,7 @@ final class CertificateFile {
               : "is corrupt: certificate " + (found.size() + 1) + " is not valid X.509");
     }
     if (found.isEmpty()) {
-      throw file.lacks("certificate");
+      throw file.missingBlockError("certificate");
     }
     return found.toArray(X509Certificate[]::new);
   }

@@ -66,12 +66,12 @@ public final class PeerNames {
   }
 
   /** Whether the peer's certificate matches the allowed names. */
-  public static boolean admitted(SSLSession session, AllowedNames allowed) {
-    return allowed.isAny() || admitted(allNames(session), allowed);
+  public static boolean isAllowed(SSLSession session, AllowedNames allowed) {
+    return allowed.isAny() || isAllowed(allNames(session), allowed);
   }
 
   /** Whether a result of {@link #allNames} matches the allowed names. */
-  public static boolean admitted(List<String> names, AllowedNames allowed) {
+  public static boolean isAllowed(List<String> names, AllowedNames allowed) {
     return !names.isEmpty() && allowed.admit(names.get(0), names.subList(1, names.size()));
   }
 
@@ -91,9 +91,9 @@ public final class PeerNames {
   }
 
   private static String commonName(X509Certificate certificate) throws InvalidNameException {
-    for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-      if (part.getType().equalsIgnoreCase("CN")) {
-        return part.getValue().toString();
+    for (Rdn rdn : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+      if (rdn.getType().equalsIgnoreCase("CN")) {
+        return rdn.getValue().toString();
       }
     }
     return "";

@@ -109,15 +109,15 @@ final class PemFile {
   }
 
   /**
-   * Returns the error for a file that has no {@code wanted} block. The message lists the blocks
+   * Returns the error for a file that has no {@code expected} block. The message lists the blocks
    * that it does have.
    */
-  TlsException lacks(String wanted) {
+  TlsException missingBlockError(String expected) {
     if (blocks.isEmpty()) {
-      return error(bytes.length == 0 ? "is empty" : "contains no PEM-encoded " + wanted);
+      return error(bytes.length == 0 ? "is empty" : "contains no PEM-encoded " + expected);
     }
     String found = blocks.stream().map(Block::label).distinct().collect(Collectors.joining(", "));
-    return error("contains no " + wanted + ", only " + found + "; are the file paths swapped?");
+    return error("contains no " + expected + ", only " + found + "; are the file paths swapped?");
   }
 
   TlsException error(String problem) {

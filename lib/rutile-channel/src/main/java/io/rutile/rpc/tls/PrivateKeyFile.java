@@ -92,7 +92,7 @@ final class PrivateKeyFile {
         file.blocks().stream()
             .filter(candidate -> candidate.label().endsWith("PRIVATE KEY"))
             .findFirst()
-            .orElseThrow(() -> file.lacks("private key"));
+            .orElseThrow(() -> file.missingBlockError("private key"));
     if (block.label().startsWith("ENCRYPTED") || block.body().contains("Proc-Type:")) {
       throw file.error(
           "is encrypted with a passphrase, which is not supported; decrypt it with `openssl pkey`");

@@ -43,37 +43,37 @@ public final class TlsIdentity implements AutoCloseable {
    * instead. Other clients may ignore the timeout, and resume sessions until this server's files
    * change.
    */
-  private static final int SESSION_SECONDS = 1;
+  private static final int SESSION_TIMEOUT_SECONDS = 1;
 
   private final TlsFiles files;
   private final ScheduledExecutorService reloader;
-  private final AdvancedTlsX509KeyManager key;
-  private final AdvancedTlsX509TrustManager trust;
+  private final AdvancedTlsX509KeyManager keyManager;
+  private final AdvancedTlsX509TrustManager trustManager;
   private final SslContext client;
   private final SSLContext httpClient;
   private final Set<String> names = new CopyOnWriteArraySet<>();
   private volatile SslContext server;
-  private volatile SslContext pages;
+  private volatile SslContext httpServer;
 
   private TlsIdentity(
       TlsFiles files,
       ScheduledExecutorService reloader,
-      AdvancedTlsX509KeyManager key,
-      AdvancedTlsX509TrustManager trust)
+      AdvancedTlsX509KeyManager keyManager,
+      AdvancedTlsX509TrustManager trustManager)
       throws IOException, GeneralSecurityException {
     this.files = files;
     this.reloader = reloader;
-    this.key = key;
-    this.trust = trust;
+    this.keyManager = keyManager;
+    this.trustManager = trustManager;
     this.client =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-            .sessionTimeout(SESSION_SECONDS)
-            .keyManager(key)
-            .trustManager(trust)
+            .sessionTimeout(SESSION_TIMEOUT_SECONDS)
+            .keyManager(keyManager)
+            .trustManager(trustManager)
             .build();
     this.httpClient = SSLContext.getInstance("TLS");
-    httpClient.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
-    httpClient.getClientSessionContext().setSessionTimeout(SESSION_SECONDS);
+    httpClient.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
+    httpClient.getClientSessionContext().setSessionTimeout(SESSION_TIMEOUT_SECONDS);
     onLoaded();
   }
 
@@ -85,20 +85,20 @@ public final class TlsIdentity implements AutoCloseable {
     names.add(name());
     // gRPC clients offer only HTTP/2. A client that also offers HTTP/1.1 wants the HTTP API.
     server =
-        GrpcSslContexts.configure(SslContextBuilder.forServer(key), SslProvider.JDK)
-            .sessionTimeout(SESSION_SECONDS)
-            .trustManager(trust)
+        GrpcSslContexts.configure(SslContextBuilder.forServer(keyManager), SslProvider.JDK)
+            .sessionTimeout(SESSION_TIMEOUT_SECONDS)
+            .trustManager(trustManager)
             .clientAuth(ClientAuth.REQUIRE)
             .applicationProtocolConfig(
-                offering(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2))
+                alpnConfig(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2))
             .build();
-    pages =
-        SslContextBuilder.forServer(key)
+    httpServer =
+        SslContextBuilder.forServer(keyManager)
             .sslProvider(SslProvider.JDK)
-            .sessionTimeout(SESSION_SECONDS)
-            .trustManager(trust)
+            .sessionTimeout(SESSION_TIMEOUT_SECONDS)
+            .trustManager(trustManager)
             .clientAuth(files.allowedNames().isAny() ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE)
-            .applicationProtocolConfig(offering(ApplicationProtocolNames.HTTP_1_1))
+            .applicationProtocolConfig(alpnConfig(ApplicationProtocolNames.HTTP_1_1))
             .build();
   }
 
@@ -117,13 +117,13 @@ public final class TlsIdentity implements AutoCloseable {
     ScheduledExecutorService reloader =
         Executors.newSingleThreadScheduledExecutor(new DaemonThreads("tls-reload"));
     try {
-      AdvancedTlsX509KeyManager key = new AdvancedTlsX509KeyManager();
-      AdvancedTlsX509TrustManager trust = AdvancedTlsX509TrustManager.newBuilder().build();
-      TlsReload reload = new TlsReload(files, key, trust);
+      AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
+      AdvancedTlsX509TrustManager trustManager = AdvancedTlsX509TrustManager.newBuilder().build();
+      TlsReload reload = new TlsReload(files, keyManager, trustManager);
       reload.load();
-      TlsIdentity identity = new TlsIdentity(files, reloader, key, trust);
+      TlsIdentity identity = new TlsIdentity(files, reloader, keyManager, trustManager);
       reloader.scheduleWithFixedDelay(
-          () -> reload.run(identity::onLoaded), reloadMillis, reloadMillis, TimeUnit.MILLISECONDS);
+          () -> reload.reloadIfChanged(identity::onLoaded), reloadMillis, reloadMillis, TimeUnit.MILLISECONDS);
       return identity;
     } catch (TlsException e) {
       reloader.shutdownNow();
@@ -149,7 +149,7 @@ public final class TlsIdentity implements AutoCloseable {
 
   /** This process's name for access rules. */
   public String name() {
-    return PeerNames.name(key.getCertificateChain(key.chooseServerAlias("", null, null))[0]);
+    return PeerNames.name(keyManager.getCertificateChain(keyManager.chooseServerAlias("", null, null))[0]);
   }
 
   /** Every name used since startup. A connection keeps the name that it was opened with. */
@@ -170,12 +170,12 @@ public final class TlsIdentity implements AutoCloseable {
    * certificate is required only if allowed names are configured. It is always requested, for
    * access control.
    */
-  public SslContext pagesContext() {
-    return pages;
+  public SslContext httpServerContext() {
+    return httpServer;
   }
 
   /** Selects the first of these protocols that the client offers. */
-  private static ApplicationProtocolConfig offering(String... protocols) {
+  private static ApplicationProtocolConfig alpnConfig(String... protocols) {
     return new ApplicationProtocolConfig(
         ApplicationProtocolConfig.Protocol.ALPN,
         ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,

@@ -26,15 +26,15 @@ final class TlsReload {
   }
 
   private final TlsFiles files;
-  private final AdvancedTlsX509KeyManager key;
-  private final AdvancedTlsX509TrustManager trust;
-  private List<Object> loaded = List.of();
+  private final AdvancedTlsX509KeyManager keyManager;
+  private final AdvancedTlsX509TrustManager trustManager;
+  private List<Object> loadedVersions = List.of();
   private String lastError = "";
 
-  TlsReload(TlsFiles files, AdvancedTlsX509KeyManager key, AdvancedTlsX509TrustManager trust) {
+  TlsReload(TlsFiles files, AdvancedTlsX509KeyManager keyManager, AdvancedTlsX509TrustManager trustManager) {
     this.files = files;
-    this.key = key;
-    this.trust = trust;
+    this.keyManager = keyManager;
+    this.trustManager = trustManager;
   }
 
   /**
@@ -46,15 +46,15 @@ final class TlsReload {
     List<Object> versions = versions();
     X509Certificate[] chain = CertificateFile.read("certificate", files.cert());
     PrivateKey privateKey = PrivateKeyFile.read(files.key(), chain, files.cert());
-    trust.updateTrustCredentials(CertificateFile.read("CA certificate", files.ca()));
-    key.updateIdentityCredentials(chain, privateKey);
-    loaded = versions;
+    trustManager.updateTrustCredentials(CertificateFile.read("CA certificate", files.ca()));
+    keyManager.updateIdentityCredentials(chain, privateKey);
+    loadedVersions = versions;
   }
 
   /** Reloads the files if they have changed; the old ones stay in use until the new ones work. */
-  void run(Listener listener) {
+  void reloadIfChanged(Listener listener) {
     try {
-      if (!versions().equals(loaded)) {
+      if (!versions().equals(loadedVersions)) {
         load();
         listener.onLoaded();
         lastError = "";

@@ -19,7 +19,7 @@ class EventLoopsTest {
 
       loop.execute(() -> {
         loops
-            .afterPass()
+            .afterIteration()
             .execute(() -> {
               task.run();
               atEnd.complete(List.copyOf(ran));

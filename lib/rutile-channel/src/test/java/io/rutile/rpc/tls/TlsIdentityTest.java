@@ -128,14 +128,14 @@ class TlsIdentityTest {
     TlsReload reload = new TlsReload(files, keys, AdvancedTlsX509TrustManager.newBuilder().build());
     reload.load();
     Files.writeString(files.cert(), pem("rsa.crt"));
-    reload.run(() -> {});
+    reload.reloadIfChanged(() -> {});
     assertThat(subject(keys)).isEqualTo("CN=p256");
     Files.writeString(files.key(), pem("rsa-pkcs1.key"));
     Files.writeString(files.ca(), "");
-    reload.run(() -> {});
+    reload.reloadIfChanged(() -> {});
     assertThat(subject(keys)).isEqualTo("CN=p256");
     Files.writeString(files.ca(), pem("ca.crt"));
-    reload.run(() -> {});
+    reload.reloadIfChanged(() -> {});
     assertThat(subject(keys)).isEqualTo("CN=rsa");
   }
 

@@ -28,8 +28,8 @@ public interface Clock {
    * @return false if the thread was interrupted first; the interrupt flag stays set
    */
   default boolean awaitMonotonic(long nanos) {
-    for (long left = nanos - monotonicNanos(); left > 0; left = nanos - monotonicNanos()) {
-      LockSupport.parkNanos(left);
+    for (long remaining = nanos - monotonicNanos(); remaining > 0; remaining = nanos - monotonicNanos()) {
+      LockSupport.parkNanos(remaining);
       if (Thread.currentThread().isInterrupted()) {
         return false;
       }

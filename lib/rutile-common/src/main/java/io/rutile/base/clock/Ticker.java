@@ -32,7 +32,7 @@ public final class Ticker {
   }
 
   /** Consumes a tick if one is due. */
-  public boolean take() {
+  public boolean tryTick() {
     boolean due = clock.monotonicNanos() - nextNanos >= 0;
     if (due) {
       restart();

@@ -15,15 +15,15 @@ import java.util.Arrays;
  * <p>Stateless. Bad input fails with {@link CorruptionException}.
  */
 public final class MemComparable {
-  public static final int GROUP = 8;
-  public static final int STEP = GROUP + 1;
-  public static final int FULL = 0xFF;
+  public static final int GROUP_SIZE = 8;
+  public static final int ENCODED_GROUP_SIZE = GROUP_SIZE + 1;
+  public static final int FULL_GROUP_MARKER = 0xFF;
 
   private MemComparable() {}
 
   /** Length of the encoded form of {@code length} bytes. */
   public static int encodedLength(int length) {
-    return Math.multiplyExact(length / GROUP + 1, STEP);
+    return Math.multiplyExact(length / GROUP_SIZE + 1, ENCODED_GROUP_SIZE);
   }
 
   public static byte[] encode(byte[] plain) {
@@ -33,24 +33,24 @@ public final class MemComparable {
   }
 
   /**
-   * Encodes {@code plain[from, from + length)} into {@code out}, starting at index {@code at}.
+   * Encodes {@code plain[from, from + length)} into {@code out}, starting at index {@code outOffset}.
    * Returns the index after the encoding.
    */
-  public static int encode(byte[] plain, int from, int length, byte[] out, int at) {
+  public static int encode(byte[] plain, int from, int length, byte[] out, int outOffset) {
     int source = from;
     int end = from + length;
-    int target = at;
-    while (end - source >= GROUP) {
+    int target = outOffset;
+    while (end - source >= GROUP_SIZE) {
       Numbers.putLong(out, target, Numbers.getLong(plain, source));
-      out[target + GROUP] = (byte) FULL;
-      source += GROUP;
-      target += STEP;
+      out[target + GROUP_SIZE] = (byte) FULL_GROUP_MARKER;
+      source += GROUP_SIZE;
+      target += ENCODED_GROUP_SIZE;
     }
-    int rest = end - source;
+    int remaining = end - source;
     Numbers.putLong(out, target, 0);
-    System.arraycopy(plain, source, out, target, rest);
-    out[target + GROUP] = (byte) (FULL - (GROUP - rest));
-    return target + STEP;
+    System.arraycopy(plain, source, out, target, remaining);
+    out[target + GROUP_SIZE] = (byte) (FULL_GROUP_MARKER - (GROUP_SIZE - remaining));
+    return target + ENCODED_GROUP_SIZE;
   }
 
   /** Decodes an array that holds exactly one encoded string. */
@@ -61,15 +61,15 @@ public final class MemComparable {
   /** Decodes {@code encoded[from, to)}, which must be exactly one encoded string. */
   public static byte[] decode(byte[] encoded, int from, int to) {
     if (encodedEnd(encoded, from, to) != to) {
-      throw bad("trailing bytes after the last group", from);
+      throw invalidEncoding("trailing bytes after the last group", from);
     }
-    int groups = (to - from) / STEP;
-    int padding = FULL - (encoded[to - 1] & 0xFF);
-    byte[] out = new byte[groups * GROUP - padding];
+    int groups = (to - from) / ENCODED_GROUP_SIZE;
+    int padding = FULL_GROUP_MARKER - (encoded[to - 1] & 0xFF);
+    byte[] out = new byte[groups * GROUP_SIZE - padding];
     int target = 0;
-    for (int at = from; at < to; at += STEP) {
-      int count = Math.min(GROUP, out.length - target);
-      System.arraycopy(encoded, at, out, target, count);
+    for (int position = from; position < to; position += ENCODED_GROUP_SIZE) {
+      int count = Math.min(GROUP_SIZE, out.length - target);
+      System.arraycopy(encoded, position, out, target, count);
       target += count;
     }
     return out;
@@ -81,24 +81,24 @@ public final class MemComparable {
    * @throws CorruptionException if it is truncated or malformed
    */
   public static int encodedEnd(byte[] encoded, int from, int to) {
-    int at = from;
-    while (to - at >= STEP) {
-      int padding = FULL - (encoded[at + GROUP] & 0xFF);
+    int position = from;
+    while (to - position >= ENCODED_GROUP_SIZE) {
+      int padding = FULL_GROUP_MARKER - (encoded[position + GROUP_SIZE] & 0xFF);
       if (padding == 0) {
-        at += STEP;
+        position += ENCODED_GROUP_SIZE;
         continue;
       }
-      if (padding > GROUP) {
-        throw bad("bad marker byte", at + GROUP);
+      if (padding > GROUP_SIZE) {
+        throw invalidEncoding("bad marker byte", position + GROUP_SIZE);
       }
-      long group = Numbers.getLong(encoded, at);
-      long padMask = padding == GROUP ? -1L : (1L << (padding * 8)) - 1;
+      long group = Numbers.getLong(encoded, position);
+      long padMask = padding == GROUP_SIZE ? -1L : (1L << (padding * 8)) - 1;
       if ((group & padMask) != 0) {
-        throw bad("non-zero padding", at);
+        throw invalidEncoding("non-zero padding", position);
       }
-      return at + STEP;
+      return position + ENCODED_GROUP_SIZE;
     }
-    throw bad("truncated group", at);
+    throw invalidEncoding("truncated group", position);
   }
 
   /**
@@ -108,28 +108,28 @@ public final class MemComparable {
   public static byte[] ceiling(byte[] bound) {
     byte[] out = new byte[bound.length];
     int length = 0;
-    int at = 0;
-    for (; bound.length - at >= STEP && bound[at + GROUP] == (byte) FULL; at += STEP) {
-      System.arraycopy(bound, at, out, length, GROUP);
-      length += GROUP;
+    int position = 0;
+    for (; bound.length - position >= ENCODED_GROUP_SIZE && bound[position + GROUP_SIZE] == (byte) FULL_GROUP_MARKER; position += ENCODED_GROUP_SIZE) {
+      System.arraycopy(bound, position, out, length, GROUP_SIZE);
+      length += GROUP_SIZE;
     }
-    int rest = Math.min(GROUP, bound.length - at);
-    System.arraycopy(bound, at, out, length, rest);
-    int used = rest;
-    while (used > 0 && bound[at + used - 1] == 0) {
+    int remaining = Math.min(GROUP_SIZE, bound.length - position);
+    System.arraycopy(bound, position, out, length, remaining);
+    int used = remaining;
+    while (used > 0 && bound[position + used - 1] == 0) {
       used--; // the shortest string with this group has the smallest marker
     }
-    if (bound.length - at >= STEP) {
-      int wanted = (bound[at + GROUP] & 0xFF) - (FULL - GROUP);
-      boolean more = bound.length - at > STEP;
-      used = Math.max(used, more ? wanted + 1 : wanted);
+    if (bound.length - position >= ENCODED_GROUP_SIZE) {
+      int markerLength = (bound[position + GROUP_SIZE] & 0xFF) - (FULL_GROUP_MARKER - GROUP_SIZE);
+      boolean hasTrailingBytes = bound.length - position > ENCODED_GROUP_SIZE;
+      used = Math.max(used, hasTrailingBytes ? markerLength + 1 : markerLength);
     }
     return Arrays.copyOf(out, length + used);
   }
 
-  public static CorruptionException bad(String what, int offset) {
+  public static CorruptionException invalidEncoding(String reason, int offset) {
     return new CorruptionException(
         ErrorCodes.CODEC_BAD_PADDING,
-        "invalid memcomparable encoding: " + what + " at offset " + offset);
+        "invalid memcomparable encoding: " + reason + " at offset " + offset);
   }
 }

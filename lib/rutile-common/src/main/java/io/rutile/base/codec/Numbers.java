@@ -20,20 +20,20 @@ public final class Numbers {
 
   private Numbers() {}
 
-  public static long getLong(byte[] bytes, int at) {
-    return (long) LONG.get(bytes, at);
+  public static long getLong(byte[] bytes, int offset) {
+    return (long) LONG.get(bytes, offset);
   }
 
-  public static void putLong(byte[] bytes, int at, long value) {
-    LONG.set(bytes, at, value);
+  public static void putLong(byte[] bytes, int offset, long value) {
+    LONG.set(bytes, offset, value);
   }
 
-  public static int getInt(byte[] bytes, int at) {
-    return (int) INT.get(bytes, at);
+  public static int getInt(byte[] bytes, int offset) {
+    return (int) INT.get(bytes, offset);
   }
 
-  public static void putInt(byte[] bytes, int at, int value) {
-    INT.set(bytes, at, value);
+  public static void putInt(byte[] bytes, int offset, int value) {
+    INT.set(bytes, offset, value);
   }
 
   /** The big-endian encoding. */
@@ -57,15 +57,15 @@ public final class Numbers {
     return (63 - Long.numberOfLeadingZeros(value | 1)) / 7 + 1;
   }
 
-  /** Writes the unsigned LEB128 form at {@code at}; returns the index after it. */
-  public static int putVarint(byte[] bytes, int at, long value) {
-    int next = at;
-    long rest = value;
-    while ((rest & ~0x7FL) != 0) {
-      bytes[next++] = (byte) (rest | 0x80);
-      rest >>>= 7;
+  /** Writes the unsigned LEB128 form at {@code offset}; returns the index after it. */
+  public static int putVarint(byte[] bytes, int offset, long value) {
+    int next = offset;
+    long remaining = value;
+    while ((remaining & ~0x7FL) != 0) {
+      bytes[next++] = (byte) (remaining | 0x80);
+      remaining >>>= 7;
     }
-    bytes[next++] = (byte) rest;
+    bytes[next++] = (byte) remaining;
     return next;
   }
 }

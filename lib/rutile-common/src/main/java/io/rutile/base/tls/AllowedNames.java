@@ -20,10 +20,10 @@ public record AllowedNames(Set<String> commonNames, Set<String> alternativeNames
     /** The certificate's name contains the allowed one, as in TiKV. */
     PART((allowed, presented) -> presented.contains(allowed));
 
-    private final BiPredicate<String, String> admits;
+    private final BiPredicate<String, String> predicate;
 
-    Match(BiPredicate<String, String> admits) {
-      this.admits = admits;
+    Match(BiPredicate<String, String> predicate) {
+      this.predicate = predicate;
     }
   }
 
@@ -41,12 +41,12 @@ public record AllowedNames(Set<String> commonNames, Set<String> alternativeNames
 
   /** Whether a certificate with these names is admitted. */
   public boolean admit(String commonName, Collection<String> alternatives) {
-    return admitsOne(commonNames, Set.of(commonName)) && admitsOne(alternativeNames, alternatives);
+    return matchesAny(commonNames, Set.of(commonName)) && matchesAny(alternativeNames, alternatives);
   }
 
-  private boolean admitsOne(Set<String> allowed, Collection<String> presented) {
+  private boolean matchesAny(Set<String> allowed, Collection<String> presented) {
     return allowed.isEmpty()
         || presented.stream()
-            .anyMatch(name -> allowed.stream().anyMatch(one -> match.admits.test(one, name)));
+            .anyMatch(name -> allowed.stream().anyMatch(allowedName -> match.predicate.test(allowedName, name)));
   }
 }

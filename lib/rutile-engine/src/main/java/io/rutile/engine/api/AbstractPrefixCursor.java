@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class AbstractPrefixCursor implements PrefixCursor {
   private byte[] target = Bytes.EMPTY;
-  private int prefix;
+  private int targetPrefixLength;
 
   /**
    * The underlying cursor's key. Null if the cursor is exhausted, which happens only at or after
@@ -23,10 +23,10 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
    * A key such that no entry lies between it and {@link #position}. Null if the cursor needs a
    * seek.
    */
-  private byte @Nullable [] passed;
+  private byte @Nullable [] lastPassedKey;
 
-  /** Whether {@link #passed} is an entry that the cursor has stepped past, not a seek target. */
-  private boolean passedEntry;
+  /** Whether {@link #lastPassedKey} is an entry that the cursor has stepped past, not a seek target. */
+  private boolean lastPassedIsEntry;
 
   private boolean valid;
 
@@ -54,15 +54,15 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   public final boolean seek(byte[] key, int prefixLength) {
     invalidate();
     position = seekKey(key, prefixLength);
-    return arrive(key, prefixLength);
+    return finishSeek(key, prefixLength);
   }
 
   @Override
   public final int trySteps(byte[] key, int prefixLength, int maxSteps) {
-    boolean samePrefix = prefixLength == prefix && hasPrefix(key);
+    boolean samePrefix = prefixLength == targetPrefixLength && hasPrefix(key);
     boolean isAhead =
-        passed != null
-            && Bytes.compare(key, passed) >= (passedEntry ? 1 : 0)
+        lastPassedKey != null
+            && Bytes.compare(key, lastPassedKey) >= (lastPassedIsEntry ? 1 : 0)
             && (samePrefix || !hasPrefix(key));
     invalidate();
     if (!isAhead) {
@@ -73,43 +73,43 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
       if (steps == maxSteps) {
         return ~steps;
       }
-      position = samePrefix ? nextKey(position, prefix) : tryNextKey();
+      position = samePrefix ? nextKey(position, targetPrefixLength) : tryNextKey();
     }
     if (position == null && !samePrefix) {
       return ~steps;
     }
-    arrive(key, prefixLength);
+    finishSeek(key, prefixLength);
     return steps;
   }
 
   @Override
   public final boolean next() {
-    byte[] left = key();
+    byte[] previousKey = key();
     invalidate();
-    position = nextKey(left, prefix);
-    passed = left;
-    passedEntry = true;
+    position = nextKey(previousKey, targetPrefixLength);
+    lastPassedKey = previousKey;
+    lastPassedIsEntry = true;
     valid = position != null && hasPrefix(position);
     return valid;
   }
 
   /** Invalidates the cursor. Called on close, and before each move since that may throw. */
   protected final void invalidate() {
-    passed = null;
+    lastPassedKey = null;
     valid = false;
   }
 
-  private boolean arrive(byte[] key, int prefixLength) {
+  private boolean finishSeek(byte[] key, int prefixLength) {
     target = key;
-    prefix = prefixLength;
-    passed = key;
-    passedEntry = false;
+    targetPrefixLength = prefixLength;
+    lastPassedKey = key;
+    lastPassedIsEntry = false;
     valid = position != null && hasPrefix(position);
     return valid;
   }
 
   private boolean hasPrefix(byte[] key) {
-    return key.length >= prefix && Arrays.equals(key, 0, prefix, target, 0, prefix);
+    return key.length >= targetPrefixLength && Arrays.equals(key, 0, targetPrefixLength, target, 0, targetPrefixLength);
   }
 
   @Override

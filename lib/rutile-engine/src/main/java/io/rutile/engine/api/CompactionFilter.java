@@ -23,7 +23,7 @@ public interface CompactionFilter {
     boolean needsValue(byte[] key);
 
     /** Whether to drop the record that was just passed to {@link #needsValue}, given its value. */
-    boolean drops(byte[] value);
+    boolean shouldDrop(byte[] value);
 
     /**
      * Called after the last record, on another thread but ordered after all earlier calls. The

@@ -25,35 +25,35 @@ public final class CopyingCursor extends InPlaceCursor {
 
   @Override
   public boolean seek(byte[] target) {
-    return moved(cursor.seek(target));
+    return loadEntry(cursor.seek(target));
   }
 
   @Override
   public boolean seekForPrev(byte[] target) {
-    return moved(cursor.seekForPrev(target));
+    return loadEntry(cursor.seekForPrev(target));
   }
 
   @Override
   public boolean seekToFirst() {
-    return moved(cursor.seekToFirst());
+    return loadEntry(cursor.seekToFirst());
   }
 
   @Override
   public boolean seekToLast() {
-    return moved(cursor.seekToLast());
+    return loadEntry(cursor.seekToLast());
   }
 
   @Override
   public boolean next() {
-    return moved(cursor.next());
+    return loadEntry(cursor.next());
   }
 
   @Override
   public boolean prev() {
-    return moved(cursor.prev());
+    return loadEntry(cursor.prev());
   }
 
-  private boolean moved(boolean valid) {
+  private boolean loadEntry(boolean valid) {
     if (valid) {
       byte[] current = cursor.key();
       keyAddress = key.set(current);

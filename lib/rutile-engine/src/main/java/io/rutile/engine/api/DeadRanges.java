@@ -12,7 +12,7 @@ public interface DeadRanges {
   DeadRanges NONE =
       new DeadRanges() {
         @Override
-        public @Nullable Range at(byte[] key) {
+        public @Nullable Range rangeContaining(byte[] key) {
           return null;
         }
 
@@ -34,7 +34,7 @@ public interface DeadRanges {
   record Range(byte[] start, byte[] end, long deletedTs) {}
 
   /** The known range that contains the key. */
-  @Nullable Range at(byte[] key);
+  @Nullable Range rangeContaining(byte[] key);
 
   /** Reports a dead range that a scan of this snapshot has found. */
   void report(Range range);
@@ -43,22 +43,22 @@ public interface DeadRanges {
   int minRows();
 
   /** A view for a reader whose lower bound is {@code lower}. */
-  default DeadRanges from(byte[] lower) {
-    DeadRanges all = this;
+  default DeadRanges withLowerBound(byte[] lower) {
+    DeadRanges delegate = this;
     return new DeadRanges() {
       @Override
-      public @Nullable Range at(byte[] key) {
-        return all.at(clamp(key));
+      public @Nullable Range rangeContaining(byte[] key) {
+        return delegate.rangeContaining(clamp(key));
       }
 
       @Override
       public void report(Range range) {
-        all.report(new Range(clamp(range.start()), range.end(), range.deletedTs()));
+        delegate.report(new Range(clamp(range.start()), range.end(), range.deletedTs()));
       }
 
       @Override
       public int minRows() {
-        return all.minRows();
+        return delegate.minRows();
       }
 
       private byte[] clamp(byte[] key) {

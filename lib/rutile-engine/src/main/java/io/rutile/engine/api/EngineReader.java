@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  */
 public interface EngineReader {
   /** A {@link #multiGet} stops once its values exceed this many bytes. */
-  int MULTI_GET_BYTES = 1 << 20;
+  int MAX_MULTI_GET_BYTES = 1 << 20;
 
   /** The value, or null when the key is absent. The array belongs to the caller. */
   byte @Nullable [] get(Cf cf, byte[] key);
 
   /**
    * Looks up several keys, which may be cheaper than separate gets. Values are in the order of the
-   * keys, and null for absent ones. If they exceed {@link #MULTI_GET_BYTES}, the result covers only
+   * keys, and null for absent ones. If they exceed {@link #MAX_MULTI_GET_BYTES}, the result covers only
    * the first keys, but at least one.
    */
   default byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
@@ -32,7 +32,7 @@ public interface EngineReader {
     long bytes = 0;
     for (int i = 0; i < values.length; i++) {
       if (values[i] == null) {
-        if (bytes > MULTI_GET_BYTES) {
+        if (bytes > MAX_MULTI_GET_BYTES) {
           return Arrays.copyOf(values, i);
         }
         values[i] = read.apply(i);
@@ -48,7 +48,7 @@ public interface EngineReader {
   EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options);
 
   /** A zero-copy cursor over [lower, upper), for long scans. The caller closes it. */
-  default InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  default InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     return new CopyingCursor(iterator(cf, lower, upper, options));
   }
 
@@ -57,17 +57,17 @@ public interface EngineReader {
    * pools such cursors. It does not check keys against the reader's range. The caller must close it
    * promptly.
    */
-  default PrefixCursor nearby(Cf cf) {
-    return PrefixCursor.over(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
+  default PrefixCursor prefixCursor(Cf cf) {
+    return PrefixCursor.wrap(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
   }
 
   /**
-   * A {@link #nearby} cursor over the write CF. Seek targets must be versioned keys, with their row
+   * A {@link #prefixCursor} cursor over the write CF. Seek targets must be versioned keys, with their row
    * as the prefix. It skips the files whose Bloom filter lacks the row, and so may be unable to
    * step to another row.
    */
-  default PrefixCursor versions() {
-    return nearby(Cf.WRITE);
+  default PrefixCursor versionCursor() {
+    return prefixCursor(Cf.WRITE);
   }
 
   /** The ranges that scans of the write CF may skip. */

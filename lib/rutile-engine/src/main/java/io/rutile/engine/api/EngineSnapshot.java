@@ -13,7 +13,7 @@ public interface EngineSnapshot extends EngineReader, AutoCloseable {
    *
    * @param key the key without the data prefix, and in the write CF without a timestamp
    */
-  default void keep(Cf cf, byte[] key, CachedRow row) {
+  default void offerToRowCache(Cf cf, byte[] key, CachedRow row) {
     // No row cache by default.
   }
 

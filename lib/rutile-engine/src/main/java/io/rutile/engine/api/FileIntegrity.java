@@ -5,14 +5,14 @@ import java.util.List;
 /**
  * Finds an engine's corrupt data files and drops them. A failed read or compaction only marks a
  * file as suspect; the file counts as corrupt once it has also failed verification. Thread-safe.
- * All methods but {@link #onSuspicion} may block on disk.
+ * All methods but {@link #setSuspectListener} may block on disk.
  */
 public interface FileIntegrity {
   /** For engines without data files. */
   FileIntegrity NONE =
       new FileIntegrity() {
         @Override
-        public void onSuspicion(Runnable listener) {}
+        public void setSuspectListener(Runnable listener) {}
 
         @Override
         public List<DataFile> files() {
@@ -28,25 +28,25 @@ public interface FileIntegrity {
         }
 
         @Override
-        public List<CorruptFile> inspect() {
+        public List<CorruptFile> verifySuspects() {
           return List.of();
         }
 
         @Override
-        public boolean takeBlobSuspicion() {
+        public boolean takeBlobCorruptionFlag() {
           return false;
         }
 
         @Override
-        public Drop drop(CorruptFile file) {
-          return Drop.DONE;
+        public DropResult drop(CorruptFile file) {
+          return DropResult.DONE;
         }
       };
 
   record DataFile(String name, long bytes) {}
 
   /** The outcome of dropping a file. */
-  enum Drop {
+  enum DropResult {
     DONE,
     /** A compaction or an older snapshot still needs the file; retry later. */
     LATER,
@@ -54,13 +54,13 @@ public interface FileIntegrity {
     AT_CLOSE
   }
 
-  /** Sets the listener to call when {@link #inspect} may have new results. It must not block. */
-  void onSuspicion(Runnable listener);
+  /** Sets the listener to call when {@link #verifySuspects} may have new results. It must not block. */
+  void setSuspectListener(Runnable listener);
 
   /** The files that the engine needs, whether or not they are on disk. */
   List<DataFile> files();
 
-  /** Reads a whole file and checks its checksums. {@link #inspect} reports a failure. */
+  /** Reads a whole file and checks its checksums. {@link #verifySuspects} reports a failure. */
   void verify(String name);
 
   /**
@@ -72,18 +72,18 @@ public interface FileIntegrity {
   boolean recheck(CorruptFile file);
 
   /** Verifies the suspected files, and returns all corrupt files that the engine still needs. */
-  List<CorruptFile> inspect();
+  List<CorruptFile> verifySuspects();
 
   /**
    * Whether a compaction has hit a corrupt value in a blob file since the last call. The value's
    * key is unknown, and can only be found by reading the values.
    */
-  boolean takeBlobSuspicion();
+  boolean takeBlobCorruptionFlag();
 
   /**
    * Removes the file without reading it. Other data of its column family within its range may be
    * removed too, and older versions may reappear there. So from the first call on, nothing may
    * depend on or write to that range, and the caller must delete the range after this call.
    */
-  Drop drop(CorruptFile file);
+  DropResult drop(CorruptFile file);
 }

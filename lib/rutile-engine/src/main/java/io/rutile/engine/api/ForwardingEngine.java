@@ -26,8 +26,8 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public long changes() {
-    return engine.changes();
+  public long changeCount() {
+    return engine.changeCount();
   }
 
   @Override
@@ -96,8 +96,8 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public void betweenIngestions(Runnable work) {
-    engine.betweenIngestions(work);
+  public void runWithIngestBlocked(Runnable work) {
+    engine.runWithIngestBlocked(work);
   }
 
   @Override
@@ -141,8 +141,8 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public DiskUse diskUse() {
-    return engine.diskUse();
+  public EngineDiskUsage diskUsage() {
+    return engine.diskUsage();
   }
 
   @Override

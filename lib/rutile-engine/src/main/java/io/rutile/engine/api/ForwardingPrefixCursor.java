@@ -9,13 +9,13 @@ public abstract class ForwardingPrefixCursor implements PrefixCursor {
   }
 
   @Override
-  public boolean seek(byte[] key, int prefix) {
-    return cursor.seek(key, prefix);
+  public boolean seek(byte[] key, int prefixLength) {
+    return cursor.seek(key, prefixLength);
   }
 
   @Override
-  public int trySteps(byte[] key, int prefix, int maxSteps) {
-    return cursor.trySteps(key, prefix, maxSteps);
+  public int trySteps(byte[] key, int prefixLength, int maxSteps) {
+    return cursor.trySteps(key, prefixLength, maxSteps);
   }
 
   @Override

@@ -30,18 +30,18 @@ public abstract class ForwardingReader implements EngineReader {
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    return reader.inPlace(cf, lower, upper, options);
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    return reader.inPlaceCursor(cf, lower, upper, options);
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return reader.nearby(cf);
+  public PrefixCursor prefixCursor(Cf cf) {
+    return reader.prefixCursor(cf);
   }
 
   @Override
-  public PrefixCursor versions() {
-    return reader.versions();
+  public PrefixCursor versionCursor() {
+    return reader.versionCursor();
   }
 
   @Override

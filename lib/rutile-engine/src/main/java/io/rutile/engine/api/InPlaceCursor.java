@@ -42,8 +42,8 @@ public abstract class InPlaceCursor implements AutoCloseable {
   }
 
   /** Sets the meter that {@link #charge} reports to. */
-  public final InPlaceCursor meteredBy(IntConsumer entries) {
-    meter = entries;
+  public final InPlaceCursor withMeter(IntConsumer newMeter) {
+    meter = newMeter;
     return this;
   }
 
@@ -83,9 +83,9 @@ public abstract class InPlaceCursor implements AutoCloseable {
    * Returns a batch of the following entries, without moving the cursor. No entries are available
    * where the engine has to step one by one, as at the end of an SST block.
    *
-   * @param most the maximum number of entries
+   * @param maxEntries the maximum number of entries
    */
-  public @Nullable EntriesAhead lookAhead(int most) {
+  public @Nullable LookAheadBatch lookAhead(int maxEntries) {
     return null;
   }
 

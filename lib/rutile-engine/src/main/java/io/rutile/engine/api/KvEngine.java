@@ -22,7 +22,7 @@ public interface KvEngine extends EngineReader, AutoCloseable {
    * and before the call that made it returns. So a snapshot taken since the counter reached its
    * current value contains every acknowledged write. Records dropped by compactions do not count.
    */
-  long changes();
+  long changeCount();
 
   WriteBatch newWriteBatch();
 
@@ -53,7 +53,7 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
   /** Builds an SST file that {@link #ingest} accepts. */
   default SstWriter newSstWriter(Cf cf, Path file) {
-    return newSstWriter(cf, file, SstCompression.FAMILY);
+    return newSstWriter(cf, file, SstCompression.CF_DEFAULT);
   }
 
   /** Builds an SST file with the given compression. */
@@ -109,7 +109,7 @@ public interface KvEngine extends EngineReader, AutoCloseable {
    * between its reads and its writes. This is for local changes that bypass replication. The work
    * must be short, since {@link #ingest} waits for it, and must not call {@link #ingest}.
    */
-  void betweenIngestions(Runnable work);
+  void runWithIngestBlocked(Runnable work);
 
   /** Approximate uncompressed bytes of [start, end) in {@code cf}, memtables included. */
   long approximateSize(Cf cf, byte[] start, byte[] end);
@@ -145,9 +145,9 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /** The disk usage: a very cheap subset of {@link #statistics}. */
-  default DiskUse diskUse() {
+  default EngineDiskUsage diskUsage() {
     EngineStatistics all = statistics();
-    return new DiskUse(all.usedBytes(), all.unflushedBytes());
+    return new EngineDiskUsage(all.usedBytes(), all.unflushedBytes());
   }
 
   @Override

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * get. Owned by one thread; must be closed before its reader.
  */
 public final class NeighborLookup implements AutoCloseable {
-  private static final int FIRST_HITS = Threshold.of(8);
+  private static final int MIN_HITS_BEFORE_CURSOR = Threshold.of(8);
 
   private final EngineReader reader;
   private final Cf cf;
@@ -20,7 +20,7 @@ public final class NeighborLookup implements AutoCloseable {
   /**
    * The consecutive hits required before a cursor is tried. Doubles after each unprofitable try.
    */
-  private long hitsBeforeTry = FIRST_HITS;
+  private long hitsBeforeCursor = MIN_HITS_BEFORE_CURSOR;
 
   public NeighborLookup(EngineReader reader, Cf cf) {
     this.reader = reader;
@@ -37,14 +37,14 @@ public final class NeighborLookup implements AutoCloseable {
         return cursor.value();
       }
       close();
-      hitsBeforeTry = steps < FIRST_HITS ? 2 * hitsBeforeTry : FIRST_HITS;
+      hitsBeforeCursor = steps < MIN_HITS_BEFORE_CURSOR ? 2 * hitsBeforeCursor : MIN_HITS_BEFORE_CURSOR;
     }
     byte[] value = reader.get(cf, key);
     hits = value == null ? 0 : hits + 1;
-    if (hits >= hitsBeforeTry) {
+    if (hits >= hitsBeforeCursor) {
       hits = 0;
       steps = 0;
-      cursor = reader.nearby(cf);
+      cursor = reader.prefixCursor(cf);
       cursor.seek(key, key.length);
     }
     return value;

@@ -7,15 +7,15 @@ package io.rutile.engine.api;
  */
 public interface PrefixCursor extends AutoCloseable {
   /** Wraps an iterator, and takes ownership of it. */
-  static PrefixCursor over(EngineIterator iterator) {
+  static PrefixCursor wrap(EngineIterator iterator) {
     return new IteratorPrefixCursor(iterator);
   }
 
   /**
-   * Moves to the first entry at or after {@code key} that begins with its first {@code prefix}
+   * Moves to the first entry at or after {@code key} that begins with its first {@code prefixLength}
    * bytes. Returns whether there is one.
    */
-  boolean seek(byte[] key, int prefix);
+  boolean seek(byte[] key, int prefixLength);
 
   /**
    * Tries to do the same as {@link #seek} by stepping forward, which is much cheaper. It may give
@@ -23,7 +23,7 @@ public interface PrefixCursor extends AutoCloseable {
    *
    * @return the number of steps taken on success, or its bitwise complement (negative) on failure
    */
-  int trySteps(byte[] key, int prefix, int maxSteps);
+  int trySteps(byte[] key, int prefixLength, int maxSteps);
 
   /** Moves to the next entry with the prefix. Returns whether there is one. */
   boolean next();

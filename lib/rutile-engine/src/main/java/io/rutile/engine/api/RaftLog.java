@@ -61,11 +61,11 @@ public interface RaftLog extends AutoCloseable {
 
   /**
    * Reclaims segments without live data. Any thread may call it, concurrently with writes. Groups
-   * whose old entries pin many segments, or take too much heap, are reported to {@code laggard},
+   * whose old entries pin many segments, or take too much heap, are reported to {@code onLaggingGroup},
    * which should make them compact their logs.
    */
-  default void purge(LongConsumer laggard) {
-    purge(Long.MAX_VALUE, laggard);
+  default void purge(LongConsumer onLaggingGroup) {
+    purge(Long.MAX_VALUE, onLaggingGroup);
   }
 
   /**
@@ -73,7 +73,7 @@ public interface RaftLog extends AutoCloseable {
    *
    * @param maxBytes the target size of the log, if lower than the configured one
    */
-  void purge(long maxBytes, LongConsumer laggard);
+  void purge(long maxBytes, LongConsumer onLaggingGroup);
 
   @Override
   void close();

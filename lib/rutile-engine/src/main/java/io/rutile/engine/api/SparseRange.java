@@ -5,6 +5,6 @@ import io.rutile.base.bytes.KeyRange;
 /**
  * A range in which deleted data still takes up disk space.
  *
- * @param deletedShare the deleted fraction, from 0 to 1
+ * @param deletedFraction the deleted fraction, from 0 to 1
  */
-public record SparseRange(Cf cf, KeyRange range, double deletedShare) {}
+public record SparseRange(Cf cf, KeyRange range, double deletedFraction) {}

@@ -9,11 +9,11 @@ public record SstCompression(Type type, int level) {
   /** The algorithms that all readers of such files support. */
   public enum Type {
     /** The same as the column family's bottommost level. */
-    FAMILY,
+    CF_DEFAULT,
     LZ4,
     SNAPPY,
     ZSTD
   }
 
-  public static final SstCompression FAMILY = new SstCompression(Type.FAMILY, 0);
+  public static final SstCompression CF_DEFAULT = new SstCompression(Type.CF_DEFAULT, 0);
 }

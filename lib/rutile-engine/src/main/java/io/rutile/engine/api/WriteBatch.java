@@ -15,13 +15,13 @@ public interface WriteBatch extends AutoCloseable {
    * The highest lane number for apply workers, whose lanes are numbered from 1. A read searches
    * every lane that is in use.
    */
-  int LANES_MAX = 8;
+  int MAX_LANES = 8;
 
   /**
    * The lane for a store's bookkeeping, which has its own keys and need not be ordered with region
    * writes.
    */
-  int LOCAL_LANE = LANES_MAX + 1;
+  int LOCAL_LANE = MAX_LANES + 1;
 
   /**
    * Assigns the batch to a lane. The engine may write batches of different lanes independently, so

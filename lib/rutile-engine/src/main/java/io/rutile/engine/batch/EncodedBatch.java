@@ -51,17 +51,17 @@ public final class EncodedBatch implements WriteBatch {
   public static final int HEADER_BYTES = 12;
 
   /** A cleared batch keeps a buffer of at most this size. */
-  private static final int RETAINED_BYTES = Threshold.of(8 << 20);
+  private static final int MAX_RETAINED_BYTES = Threshold.of(8 << 20);
 
   private static final int INITIAL_BYTES = 256;
   private static final int COUNT_OFFSET = 8;
   private static final byte DELETE = 0x0;
   private static final byte PUT = 0x1;
-  private static final byte FAMILY_DELETE = 0x4;
-  private static final byte FAMILY_PUT = 0x5;
-  private static final byte FAMILY_DELETE_RANGE = 0xE;
+  private static final byte CF_DELETE = 0x4;
+  private static final byte CF_PUT = 0x5;
+  private static final byte CF_DELETE_RANGE = 0xE;
   private static final byte DELETE_RANGE = 0xF;
-  private static final Cf[] FAMILIES = Cf.values();
+  private static final Cf[] CFS = Cf.values();
 
   private byte[] buffer = new byte[INITIAL_BYTES];
   private int size = HEADER_BYTES;
@@ -72,10 +72,10 @@ public final class EncodedBatch implements WriteBatch {
   private boolean deletesRanges;
 
   /** A bitmask of the CFs that any operation touches. */
-  private int families;
+  private int touchedCfs;
 
   /** A bitmask of the CFs that have point deletions. */
-  private int deletedFrom;
+  private int cfsWithDeletes;
 
   /** Downcasts the batch, rejecting one that belongs to another kind of engine. */
   public static EncodedBatch of(WriteBatch batch) {
@@ -88,7 +88,7 @@ public final class EncodedBatch implements WriteBatch {
 
   @Override
   public void put(Cf cf, byte[] key, byte[] value) {
-    begin(PUT, FAMILY_PUT, cf, (long) key.length + value.length);
+    begin(PUT, CF_PUT, cf, (long) key.length + value.length);
     writeBytes(key);
     writeBytes(value);
     count++;
@@ -96,8 +96,8 @@ public final class EncodedBatch implements WriteBatch {
 
   @Override
   public void delete(Cf cf, byte[] key) {
-    deletedFrom |= 1 << cf.ordinal();
-    begin(DELETE, FAMILY_DELETE, cf, key.length);
+    cfsWithDeletes |= 1 << cf.ordinal();
+    begin(DELETE, CF_DELETE, cf, key.length);
     writeBytes(key);
     count++;
   }
@@ -114,7 +114,7 @@ public final class EncodedBatch implements WriteBatch {
           "the end key of a range deletion is before its start key");
     }
     deletesRanges = true;
-    begin(DELETE_RANGE, FAMILY_DELETE_RANGE, cf, (long) start.length + end.length);
+    begin(DELETE_RANGE, CF_DELETE_RANGE, cf, (long) start.length + end.length);
     writeBytes(start);
     writeBytes(end);
     count++;
@@ -168,9 +168,9 @@ public final class EncodedBatch implements WriteBatch {
     lane = SHARED_LANE;
     savePointInts = 0;
     deletesRanges = false;
-    families = 0;
-    deletedFrom = 0;
-    if (buffer.length > RETAINED_BYTES) {
+    touchedCfs = 0;
+    cfsWithDeletes = 0;
+    if (buffer.length > MAX_RETAINED_BYTES) {
       buffer = new byte[INITIAL_BYTES];
     }
   }
@@ -187,12 +187,12 @@ public final class EncodedBatch implements WriteBatch {
 
   /** Whether the batch may delete a key in that CF. Stays true after a rollback. */
   public boolean deletesKeys(Cf cf) {
-    return (deletedFrom & 1 << cf.ordinal()) != 0;
+    return (cfsWithDeletes & 1 << cf.ordinal()) != 0;
   }
 
   /** Whether the batch may change that CF. Stays true after a rollback. */
   public boolean touches(Cf cf) {
-    return (families & 1 << cf.ordinal()) != 0;
+    return (touchedCfs & 1 << cf.ordinal()) != 0;
   }
 
   /** A copy of the batch in RocksDB's format. */
@@ -206,65 +206,65 @@ public final class EncodedBatch implements WriteBatch {
 
   /** Calls the visitor for each operation in the order in which they were added. */
   public void forEach(Visitor visitor) {
-    Cursor at = new Cursor(buffer);
-    while (at.position < size) {
-      byte tag = buffer[at.position++];
+    Cursor cursor = new Cursor(buffer);
+    while (cursor.position < size) {
+      byte tag = buffer[cursor.position++];
       switch (tag) {
-        case PUT -> visitor.put(Cf.DEFAULT, at.bytes(), at.bytes());
-        case FAMILY_PUT -> visitor.put(FAMILIES[at.varint()], at.bytes(), at.bytes());
-        case DELETE -> visitor.delete(Cf.DEFAULT, at.bytes());
-        case FAMILY_DELETE -> visitor.delete(FAMILIES[at.varint()], at.bytes());
-        case DELETE_RANGE -> visitor.deleteRange(Cf.DEFAULT, at.bytes(), at.bytes());
-        case FAMILY_DELETE_RANGE ->
-            visitor.deleteRange(FAMILIES[at.varint()], at.bytes(), at.bytes());
+        case PUT -> visitor.put(Cf.DEFAULT, cursor.bytes(), cursor.bytes());
+        case CF_PUT -> visitor.put(CFS[cursor.varint()], cursor.bytes(), cursor.bytes());
+        case DELETE -> visitor.delete(Cf.DEFAULT, cursor.bytes());
+        case CF_DELETE -> visitor.delete(CFS[cursor.varint()], cursor.bytes());
+        case DELETE_RANGE -> visitor.deleteRange(Cf.DEFAULT, cursor.bytes(), cursor.bytes());
+        case CF_DELETE_RANGE ->
+            visitor.deleteRange(CFS[cursor.varint()], cursor.bytes(), cursor.bytes());
         default ->
             throw new IllegalStateException(
-                "unknown write batch tag " + tag + " at offset " + at.position);
+                "unknown write batch tag " + tag + " at offset " + cursor.position);
       }
     }
   }
 
   /** Calls the visitor for each operation on one CF, in order, skipping the values. */
   public void forEachKey(Cf cf, KeyVisitor visitor) {
-    Cursor at = new Cursor(buffer);
-    while (at.position < size) {
-      byte tag = buffer[at.position++];
-      boolean named = tag != PUT && tag != DELETE && tag != DELETE_RANGE;
-      boolean wanted = cf == (named ? FAMILIES[at.varint()] : Cf.DEFAULT);
-      boolean single = tag == DELETE || tag == FAMILY_DELETE;
-      if (!wanted) {
-        at.skip();
-        if (!single) {
-          at.skip();
+    Cursor cursor = new Cursor(buffer);
+    while (cursor.position < size) {
+      byte tag = buffer[cursor.position++];
+      boolean hasCfId = tag != PUT && tag != DELETE && tag != DELETE_RANGE;
+      boolean matchesCf = cf == (hasCfId ? CFS[cursor.varint()] : Cf.DEFAULT);
+      boolean isDelete = tag == DELETE || tag == CF_DELETE;
+      if (!matchesCf) {
+        cursor.skip();
+        if (!isDelete) {
+          cursor.skip();
         }
-      } else if (single) {
-        visitor.delete(at.bytes());
-      } else if (tag == PUT || tag == FAMILY_PUT) {
-        visitor.put(at.bytes());
-        at.skip();
+      } else if (isDelete) {
+        visitor.delete(cursor.bytes());
+      } else if (tag == PUT || tag == CF_PUT) {
+        visitor.put(cursor.bytes());
+        cursor.skip();
       } else {
-        visitor.deleteRange(at.bytes(), at.bytes());
+        visitor.deleteRange(cursor.bytes(), cursor.bytes());
       }
     }
   }
 
   /** Calls the visitor for each operation, in order, without copying anything. */
   public void forEachInPlace(InPlaceVisitor visitor) {
-    Cursor at = new Cursor(buffer);
-    while (at.position < size) {
-      byte tag = buffer[at.position++];
-      boolean named = tag != PUT && tag != DELETE && tag != DELETE_RANGE;
-      Cf cf = named ? FAMILIES[at.varint()] : Cf.DEFAULT;
-      int keyFrom = at.skip();
-      int keyTo = at.position;
-      if (tag == DELETE || tag == FAMILY_DELETE) {
+    Cursor cursor = new Cursor(buffer);
+    while (cursor.position < size) {
+      byte tag = buffer[cursor.position++];
+      boolean hasCfId = tag != PUT && tag != DELETE && tag != DELETE_RANGE;
+      Cf cf = hasCfId ? CFS[cursor.varint()] : Cf.DEFAULT;
+      int keyFrom = cursor.skip();
+      int keyTo = cursor.position;
+      if (tag == DELETE || tag == CF_DELETE) {
         visitor.delete(cf, buffer, keyFrom, keyTo);
-      } else if (tag == PUT || tag == FAMILY_PUT) {
-        int valueFrom = at.skip();
-        visitor.put(cf, buffer, keyFrom, keyTo, valueFrom, at.position);
+      } else if (tag == PUT || tag == CF_PUT) {
+        int valueFrom = cursor.skip();
+        visitor.put(cf, buffer, keyFrom, keyTo, valueFrom, cursor.position);
       } else {
         visitor.deleteRange(
-            cf, new KeyRange(Arrays.copyOfRange(buffer, keyFrom, keyTo), at.bytes()));
+            cf, new KeyRange(Arrays.copyOfRange(buffer, keyFrom, keyTo), cursor.bytes()));
       }
     }
   }
@@ -276,19 +276,19 @@ public final class EncodedBatch implements WriteBatch {
     }
   }
 
-  private void begin(byte defaultTag, byte familyTag, Cf cf, long payloadBytes) {
+  private void begin(byte defaultTag, byte cfTag, Cf cf, long payloadBytes) {
     reserve(payloadBytes + 12);
-    families |= 1 << cf.ordinal();
+    touchedCfs |= 1 << cf.ordinal();
     if (cf == Cf.DEFAULT) {
       buffer[size++] = defaultTag;
     } else {
-      buffer[size++] = familyTag;
+      buffer[size++] = cfTag;
       buffer[size++] = (byte) cf.ordinal();
     }
   }
 
-  private void reserve(long more) {
-    long needed = size + more;
+  private void reserve(long extraBytes) {
+    long needed = size + extraBytes;
     if (needed > buffer.length) {
       if (needed > Integer.MAX_VALUE - 16) {
         throw new EngineException(
@@ -301,12 +301,12 @@ public final class EncodedBatch implements WriteBatch {
   }
 
   private void writeBytes(byte[] bytes) {
-    int rest = bytes.length;
-    while (rest > 0x7F) {
-      buffer[size++] = (byte) (rest | 0x80);
-      rest >>>= 7;
+    int length = bytes.length;
+    while (length > 0x7F) {
+      buffer[size++] = (byte) (length | 0x80);
+      length >>>= 7;
     }
-    buffer[size++] = (byte) rest;
+    buffer[size++] = (byte) length;
     System.arraycopy(bytes, 0, buffer, size, bytes.length);
     size += bytes.length;
   }

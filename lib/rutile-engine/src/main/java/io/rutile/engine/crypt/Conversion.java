@@ -30,7 +30,7 @@ public final class Conversion {
   private static final Logger LOG = LoggerFactory.getLogger(Conversion.class);
 
   /** The suffix of temporary files that earlier releases may have left. */
-  private static final String OLD_DRAFT_SUFFIX = ".converting";
+  private static final String LEGACY_TEMP_SUFFIX = ".converting";
 
   private Conversion() {}
 
@@ -39,13 +39,13 @@ public final class Conversion {
    *
    * @throws EngineException if a file cannot be read, for example because it is a dangling link
    */
-  public static Map<Long, Path> keysInUse(Path directory, Predicate<String> selected) {
+  public static Map<Long, Path> keysInUse(Path directory, Predicate<String> nameFilter) {
     Map<Long, Path> inUse = new HashMap<>();
     try {
-      for (Path file : list(directory, selected)) {
-        byte[] prefix = EncryptionHeader.read(file);
-        if (EncryptionHeader.is(prefix)) {
-          inUse.putIfAbsent(EncryptionHeader.keyId(prefix), file);
+      for (Path file : list(directory, nameFilter)) {
+        byte[] header = EncryptionHeader.read(file);
+        if (EncryptionHeader.isValid(header)) {
+          inUse.putIfAbsent(EncryptionHeader.keyId(header), file);
         }
       }
     } catch (IOException e) {
@@ -63,24 +63,24 @@ public final class Conversion {
    * @param encrypted whether they should end up encrypted
    */
   public static void run(
-      Path directory, Predicate<String> selected, FileKeys keys, boolean encrypted) {
-    DataFiles crypt = new EncryptedFiles(keys);
+      Path directory, Predicate<String> nameFilter, FileKeys keys, boolean encrypted) {
+    DataFiles encryptedFiles = new EncryptedFiles(keys);
     int converted = 0;
     try {
-      for (Path file : list(directory, selected)) {
-        AtomicFile.discardDraft(file);
-        Files.deleteIfExists(file.resolveSibling(file.getFileName() + OLD_DRAFT_SUFFIX));
-        byte[] prefix = EncryptionHeader.read(file);
-        if (prefix.length > 0 && EncryptionHeader.is(prefix) != encrypted) {
-          convert(file, encrypted ? DataFiles.PLAIN : crypt, encrypted ? crypt : DataFiles.PLAIN);
+      for (Path file : list(directory, nameFilter)) {
+        AtomicFile.deleteTempFile(file);
+        Files.deleteIfExists(file.resolveSibling(file.getFileName() + LEGACY_TEMP_SUFFIX));
+        byte[] header = EncryptionHeader.read(file);
+        if (header.length > 0 && EncryptionHeader.isValid(header) != encrypted) {
+          convert(file, encrypted ? DataFiles.PLAIN : encryptedFiles, encrypted ? encryptedFiles : DataFiles.PLAIN);
           converted++;
         }
       }
     } catch (IOException e) {
-      String verb = encrypted ? "encrypt" : "decrypt";
+      String operation = encrypted ? "encrypt" : "decrypt";
       throw new EngineException(
           EngineException.Kind.IO,
-          "failed to " + verb + " the files in " + directory + ": " + Causes.describe(e),
+          "failed to " + operation + " the files in " + directory + ": " + Causes.describe(e),
           e);
     }
     if (converted > 0) {
@@ -92,13 +92,13 @@ public final class Conversion {
   }
 
   /** The selected files, including dangling links; none if the directory does not exist. */
-  static List<Path> list(Path directory, Predicate<String> selected) throws IOException {
+  static List<Path> list(Path directory, Predicate<String> nameFilter) throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
       return List.of();
     }
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> selected.test(file.getFileName().toString()) && !Files.isDirectory(file))
+          .filter(file -> nameFilter.test(file.getFileName().toString()) && !Files.isDirectory(file))
           .sorted()
           .toList();
     }
@@ -107,9 +107,9 @@ public final class Conversion {
   private static void convert(Path file, DataFiles from, DataFiles to) throws IOException {
     AtomicFile.replace(
         file,
-        draft -> {
+        tempFile -> {
           try (InputStream in = from.read(file);
-              OutputStream out = to.write(draft)) {
+              OutputStream out = to.write(tempFile)) {
             in.transferTo(out);
           }
         });

@@ -22,7 +22,7 @@ public enum DataCipher {
   }
 
   /** The cipher of that name in TiKV's configuration. */
-  public static Optional<DataCipher> named(String name) {
+  public static Optional<DataCipher> fromName(String name) {
     return Arrays.stream(values()).filter(cipher -> cipher.configName.equals(name)).findFirst();
   }
 }

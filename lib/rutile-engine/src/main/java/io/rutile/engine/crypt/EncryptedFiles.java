@@ -26,7 +26,7 @@ public final class EncryptedFiles implements DataFiles {
   public InputStream read(Path file) throws IOException {
     InputStream in = Files.newInputStream(file);
     try {
-      return new Decrypting(in, keys.cipher(in.readNBytes(EncryptionHeader.BYTES)));
+      return new DecryptingStream(in, keys.cipher(in.readNBytes(EncryptionHeader.BYTES)));
     } catch (RuntimeException | IOException e) {
       in.close();
       throw e;
@@ -35,11 +35,11 @@ public final class EncryptedFiles implements DataFiles {
 
   @Override
   public OutputStream write(Path file) throws IOException {
-    byte[] prefix = keys.newPrefix();
+    byte[] header = keys.newHeader();
     OutputStream out = IncrementalSync.newOutputStream(file);
     try {
-      out.write(prefix);
-      return new Encrypting(out, keys.cipher(prefix));
+      out.write(header);
+      return new EncryptingStream(out, keys.cipher(header));
     } catch (RuntimeException | IOException e) {
       out.close();
       throw e;
@@ -55,26 +55,26 @@ public final class EncryptedFiles implements DataFiles {
     return size;
   }
 
-  private static final class Decrypting extends FilterInputStream {
+  private static final class DecryptingStream extends FilterInputStream {
     private final FileCipher cipher;
     private long position = EncryptionHeader.BYTES;
 
-    Decrypting(InputStream in, FileCipher cipher) {
+    DecryptingStream(InputStream in, FileCipher cipher) {
       super(in);
       this.cipher = cipher;
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+      byte[] single = new byte[1];
+      return read(single, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(single[0]);
     }
 
     @Override
-    public int read(byte[] into, int from, int length) throws IOException {
-      int read = in.read(into, from, length);
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      int read = in.read(buffer, offset, length);
       if (read > 0) {
-        cipher.apply(position, into, from, read);
+        cipher.apply(position, buffer, offset, read);
         position += read;
       }
       return read;
@@ -93,23 +93,23 @@ public final class EncryptedFiles implements DataFiles {
     }
   }
 
-  private static final class Encrypting extends FilterOutputStream {
+  private static final class EncryptingStream extends FilterOutputStream {
     private final FileCipher cipher;
     private long position = EncryptionHeader.BYTES;
 
-    Encrypting(OutputStream out, FileCipher cipher) {
+    EncryptingStream(OutputStream out, FileCipher cipher) {
       super(out);
       this.cipher = cipher;
     }
 
     @Override
-    public void write(int one) throws IOException {
-      write(new byte[] {(byte) one}, 0, 1);
+    public void write(int b) throws IOException {
+      write(new byte[] {(byte) b}, 0, 1);
     }
 
     @Override
-    public void write(byte[] from, int at, int length) throws IOException {
-      byte[] bytes = Arrays.copyOfRange(from, at, at + length);
+    public void write(byte[] buffer, int offset, int length) throws IOException {
+      byte[] bytes = Arrays.copyOfRange(buffer, offset, offset + length);
       cipher.apply(position, bytes, 0, length);
       out.write(bytes);
       position += length;

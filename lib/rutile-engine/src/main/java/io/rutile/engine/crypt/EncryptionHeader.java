@@ -24,15 +24,15 @@ final class EncryptionHeader {
   }
 
   /** Whether these first bytes of a file are an encryption header. */
-  static boolean is(byte[] start) {
-    return start.length == BYTES && ByteBuffer.wrap(start).getLong() == MAGIC;
+  static boolean isValid(byte[] header) {
+    return header.length == BYTES && ByteBuffer.wrap(header).getLong() == MAGIC;
   }
 
   /** Whether these first bytes of a file are a truncated header. */
-  static boolean isTruncated(byte[] start) {
+  static boolean isTruncated(byte[] header) {
     byte[] magic = ByteBuffer.allocate(Long.BYTES).putLong(MAGIC).array();
-    int compared = Math.min(start.length, magic.length);
-    return start.length < BYTES && Arrays.equals(start, 0, compared, magic, 0, compared);
+    int compared = Math.min(header.length, magic.length);
+    return header.length < BYTES && Arrays.equals(header, 0, compared, magic, 0, compared);
   }
 
   /** Reads up to a header's length from the start of the file. */
@@ -42,11 +42,11 @@ final class EncryptionHeader {
     }
   }
 
-  static long keyId(byte[] prefix) {
-    return ByteBuffer.wrap(prefix).getLong(Long.BYTES);
+  static long keyId(byte[] header) {
+    return ByteBuffer.wrap(header).getLong(Long.BYTES);
   }
 
-  static byte[] counter(byte[] prefix) {
-    return Arrays.copyOfRange(prefix, COUNTER_OFFSET, COUNTER_OFFSET + FileCipher.BLOCK_BYTES);
+  static byte[] counter(byte[] header) {
+    return Arrays.copyOfRange(header, COUNTER_OFFSET, COUNTER_OFFSET + FileCipher.BLOCK_BYTES);
   }
 }

@@ -39,7 +39,7 @@ public record EncryptionSettings(
     }
   }
 
-  public boolean encrypts() {
+  public boolean isEnabled() {
     return !method.equals(PLAIN);
   }
 
@@ -52,12 +52,12 @@ public record EncryptionSettings(
    * @throws EngineException if one of those keys cannot be obtained
    * @throws KmsException if the master key is in a KMS that is unavailable
    */
-  public @Nullable FileKeys keys(
+  public @Nullable FileKeys openKeys(
       Path directory, Map<Long, Path> inUse, Kms.Connector kms, Clock clock) {
-    if (inUse.isEmpty() && !encrypts()) {
+    if (inUse.isEmpty() && !isEnabled()) {
       return null;
     }
-    if (!inUse.isEmpty() && !FileKeys.exist(directory)) {
+    if (!inUse.isEmpty() && !FileKeys.hasKeyFile(directory)) {
       throw unreadable(inUse, FileKeys.fileIn(directory) + " is missing: restore it");
     }
     MasterKeySource master =
@@ -66,11 +66,11 @@ public record EncryptionSettings(
             .orElseThrow(() -> unreadable(inUse, "security.encryption.master-key is not set"));
     Optional<MasterKeySource> previous = previousMasterKey.open(kms);
     if (inUse.isEmpty()) {
-      FileKeys.setAsideIfLocked(directory, master, previous, clock);
+      FileKeys.moveAsideIfUndecryptable(directory, master, previous, clock);
     }
-    DataCipher cipher = DataCipher.named(method).orElse(DataCipher.AES256_CTR);
+    DataCipher cipher = DataCipher.fromName(method).orElse(DataCipher.AES256_CTR);
     FileKeys keys = FileKeys.open(directory, master, previous, cipher, rotation, clock);
-    inUse.forEach(keys::require);
+    inUse.forEach(keys::requireKey);
     return keys;
   }
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FileKeys {
   /** The length of an encrypted file's header. */
-  public static final int PREFIX_BYTES = EncryptionHeader.BYTES;
+  public static final int HEADER_BYTES = EncryptionHeader.BYTES;
 
   private static final Logger LOG = LoggerFactory.getLogger(FileKeys.class);
   private static final String FILE = "encryption.keys";
@@ -58,17 +58,17 @@ public final class FileKeys {
     this.rotation = rotation;
     this.clock = clock;
     this.entries = contents.entries();
-    entries.forEach(this::keep);
+    entries.forEach(this::cacheKey);
   }
 
   /** Whether the store in that directory has a key file, that is, was ever encrypted. */
-  public static boolean exist(Path directory) {
-    return new KeyFile(fileIn(directory)).sealed().isPresent();
+  public static boolean hasKeyFile(Path directory) {
+    return new KeyFile(fileIn(directory)).readSealed().isPresent();
   }
 
   /** Whether the file has an encryption header. */
   public static boolean isEncrypted(Path file) throws IOException {
-    return EncryptionHeader.is(EncryptionHeader.read(file));
+    return EncryptionHeader.isValid(EncryptionHeader.read(file));
   }
 
   /** The key file of the store in that directory. */
@@ -80,24 +80,24 @@ public final class FileKeys {
    * Moves the key file aside if neither master key decrypts it. Called for a store that has no
    * encrypted files and is about to be encrypted under a new master key.
    */
-  static void setAsideIfLocked(
+  static void moveAsideIfUndecryptable(
       Path directory,
       MasterKeySource master,
       Optional<? extends MasterKeySource> previous,
       Clock clock) {
     KeyFile file = new KeyFile(fileIn(directory));
-    KeyFile.Sealed sealed = file.sealed().orElse(null);
-    List<String> refusals = new ArrayList<>();
+    KeyFile.Sealed sealed = file.readSealed().orElse(null);
+    List<String> kmsErrors = new ArrayList<>();
     if (sealed == null
-        || unseal(sealed, master, refusals).isPresent()
-        || previous.flatMap(old -> unseal(sealed, old, refusals)).isPresent()) {
+        || unseal(sealed, master, kmsErrors).isPresent()
+        || previous.flatMap(old -> unseal(sealed, old, kmsErrors)).isPresent()) {
       return;
     }
     // Throws if the KMS rejects every request, in which case the failures above do not prove that
     // another master key sealed the file.
     MasterKey unused = master.sealingKey();
     LOG.atWarn()
-        .addKeyValue("path", file.setAside(clock.wallMillis()))
+        .addKeyValue("path", file.moveAside(clock.wallMillis()))
         .log("moved aside unused data keys that are sealed by another master key");
   }
 
@@ -117,21 +117,21 @@ public final class FileKeys {
       Duration rotation,
       Clock clock) {
     KeyFile file = new KeyFile(fileIn(directory));
-    KeyFile.Sealed sealed = file.sealed().orElse(null);
+    KeyFile.Sealed sealed = file.readSealed().orElse(null);
     if (sealed == null) {
       Unsealed empty = new Unsealed(master.sealingKey(), new ArrayList<>());
       return new FileKeys(file, master, empty, method, rotation, clock);
     }
-    List<String> refusals = new ArrayList<>();
-    Unsealed current = unseal(sealed, master, refusals).orElse(null);
+    List<String> kmsErrors = new ArrayList<>();
+    Unsealed current = unseal(sealed, master, kmsErrors).orElse(null);
     if (current != null) {
       file.sync();
       return new FileKeys(file, master, current, method, rotation, clock);
     }
     List<KeyFile.Entry> entries =
         previous
-            .flatMap(old -> unseal(sealed, old, refusals))
-            .orElseThrow(() -> wrongMasterKey(file, sealed, refusals))
+            .flatMap(old -> unseal(sealed, old, kmsErrors))
+            .orElseThrow(() -> wrongMasterKey(file, sealed, kmsErrors))
             .entries();
     MasterKey next = master.sealingKey();
     file.write(next, entries);
@@ -199,26 +199,26 @@ public final class FileKeys {
   /**
    * Decrypts the key file. Returns empty if the source does not have the right key.
    *
-   * @param refusals collects the error messages if a KMS rejects the request
+   * @param kmsErrors collects the error messages if a KMS rejects the request
    */
   private static Optional<Unsealed> unseal(
-      KeyFile.Sealed sealed, MasterKeySource source, List<String> refusals) {
+      KeyFile.Sealed sealed, MasterKeySource source, List<String> kmsErrors) {
     try {
       return source
-          .openingKey(sealed.wrapped())
+          .unsealingKey(sealed.wrapped())
           .flatMap(key ->
               key.open(sealed.bytes()).map(plain -> new Unsealed(key, KeyFile.decode(plain))));
     } catch (KmsException e) {
       if (e.kind() != KmsException.Kind.REFUSED) {
         throw e;
       }
-      refusals.add(String.valueOf(e.getMessage()));
+      kmsErrors.add(String.valueOf(e.getMessage()));
       return Optional.empty();
     }
   }
 
   private static EngineException wrongMasterKey(
-      KeyFile file, KeyFile.Sealed sealed, List<String> refusals) {
+      KeyFile file, KeyFile.Sealed sealed, List<String> kmsErrors) {
     StringBuilder message =
         new StringBuilder(
             file + ": failed to decrypt with either master-key or previous-master-key");
@@ -229,7 +229,7 @@ public final class FileKeys {
         message.append(", version ").append(wrapped.keyVersion());
       }
     }
-    refusals.forEach(refusal -> message.append("; ").append(refusal));
+    kmsErrors.forEach(error -> message.append("; ").append(error));
     return new EngineException(EngineException.Kind.INVALID_ARGUMENT, message.toString());
   }
 
@@ -238,7 +238,7 @@ public final class FileKeys {
    *
    * @throws EngineException if the key is missing
    */
-  void require(long keyId, Path encrypted) {
+  void requireKey(long keyId, Path encrypted) {
     if (!keys.containsKey(keyId)) {
       throw new EngineException(
           EngineException.Kind.CORRUPTION,
@@ -250,7 +250,7 @@ public final class FileKeys {
   }
 
   /** Creates the header of a new file. */
-  public byte[] newPrefix() {
+  public byte[] newHeader() {
     byte[] counter = new byte[FileCipher.BLOCK_BYTES];
     random.nextBytes(counter);
     return EncryptionHeader.of(currentKey(), counter);
@@ -261,17 +261,17 @@ public final class FileKeys {
    *
    * @throws EngineException if the file is not encrypted, or its key is missing
    */
-  public FileCipher cipher(byte[] prefix) {
-    if (!EncryptionHeader.is(prefix)) {
+  public FileCipher cipher(byte[] header) {
+    if (!EncryptionHeader.isValid(header)) {
       throw new EngineException(EngineException.Kind.CORRUPTION, "not an encrypted file");
     }
-    SecretKeySpec key = keys.get(EncryptionHeader.keyId(prefix));
+    SecretKeySpec key = keys.get(EncryptionHeader.keyId(header));
     if (key == null) {
       throw new EngineException(
           EngineException.Kind.CORRUPTION,
-          "data key " + EncryptionHeader.keyId(prefix) + " is not in " + file);
+          "data key " + EncryptionHeader.keyId(header) + " is not in " + file);
     }
-    return new FileCipher(key, EncryptionHeader.counter(prefix));
+    return new FileCipher(key, EncryptionHeader.counter(header));
   }
 
   private synchronized long currentKey() {
@@ -302,7 +302,7 @@ public final class FileKeys {
     next.add(created);
     file.write(master, next); // persist the key before any file uses it
     entries.add(created);
-    keep(created);
+    cacheKey(created);
     return created.id();
   }
 
@@ -313,7 +313,7 @@ public final class FileKeys {
     return (long) random.nextInt(1, Integer.MAX_VALUE) << Integer.SIZE | 1;
   }
 
-  private void keep(KeyFile.Entry entry) {
+  private void cacheKey(KeyFile.Entry entry) {
     keys.put(entry.id(), new SecretKeySpec(entry.secret(), "AES"));
   }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyFile {
   private static final byte[] FORMAT_1 = "rutile-keys 1\n".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] FORMAT_2 = "rutile-keys 2\n".getBytes(StandardCharsets.US_ASCII);
-  private static final int CIPHERTEXT_BYTES_MAX = 0xFFFF;
+  private static final int MAX_CIPHERTEXT_BYTES = 0xFFFF;
 
   private final Path file;
 
@@ -45,7 +45,7 @@ final class KeyFile {
   record Sealed(@Nullable WrappedKey wrapped, byte[] bytes) {}
 
   /** Reads the file without decrypting it. Returns empty if it does not exist. */
-  Optional<Sealed> sealed() {
+  Optional<Sealed> readSealed() {
     try {
       return Directories.mayExist(file)
           ? Optional.of(parse(Files.readAllBytes(file)))
@@ -83,7 +83,7 @@ final class KeyFile {
     if (wrapped == null) {
       return FORMAT_1;
     }
-    if (wrapped.ciphertext().length > CIPHERTEXT_BYTES_MAX) {
+    if (wrapped.ciphertext().length > MAX_CIPHERTEXT_BYTES) {
       throw new IOException("the master key from the KMS is too long to store");
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -126,7 +126,7 @@ final class KeyFile {
   }
 
   /** Renames the file, so that a new one can take its place. Keys are never deleted. */
-  Path setAside(long nowMillis) {
+  Path moveAside(long nowMillis) {
     try {
       return Files.move(file, file.resolveSibling(file.getFileName() + "." + nowMillis + ".old"));
     } catch (IOException e) {
@@ -135,10 +135,10 @@ final class KeyFile {
     }
   }
 
-  static List<Entry> decode(byte[] opened) {
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(opened))) {
+  static List<Entry> decode(byte[] plaintext) {
+    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(plaintext))) {
       List<Entry> keys = new ArrayList<>();
-      for (int left = in.readInt(); left > 0; left--) {
+      for (int remaining = in.readInt(); remaining > 0; remaining--) {
         keys.add(new Entry(in.readLong(), in.readLong(), in.readNBytes(in.readInt())));
       }
       return keys;

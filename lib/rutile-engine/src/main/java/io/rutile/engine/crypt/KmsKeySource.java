@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class KmsKeySource implements MasterKeySource {
   /** Bounds the cache. A log backup task gains a key each time a store starts working on it. */
-  private static final int UNWRAPPED_KEYS_MAX = 1024;
+  private static final int MAX_UNWRAPPED_KEYS = 1024;
 
   private final Kms kms;
 
   /** Oldest first. */
   private final SequencedMap<WrappedKey, MasterKey> unwrapped = new LinkedHashMap<>();
 
-  private @Nullable MasterKey sealing;
+  private @Nullable MasterKey sealingKey;
 
   KmsKeySource(Kms kms) {
     this.kms = kms;
@@ -28,18 +28,18 @@ final class KmsKeySource implements MasterKeySource {
 
   @Override
   public synchronized MasterKey sealingKey() {
-    if (sealing == null) {
-      sealing = verified(kms.generate());
+    if (sealingKey == null) {
+      sealingKey = verified(kms.generate());
     }
-    return sealing;
+    return sealingKey;
   }
 
   /** Generating a key reveals the KMS key's current version, and needs no additional permission. */
   @Override
   public synchronized void refresh() {
     Kms.GeneratedKey generated = kms.generate();
-    if (sealing == null || !generated.wrapped().hasSameVersion(sealing.wrapped())) {
-      sealing = verified(generated);
+    if (sealingKey == null || !generated.wrapped().hasSameVersion(sealingKey.wrapped())) {
+      sealingKey = verified(generated);
     }
   }
 
@@ -56,13 +56,13 @@ final class KmsKeySource implements MasterKeySource {
   }
 
   @Override
-  public synchronized Optional<MasterKey> openingKey(@Nullable WrappedKey wrapped) {
+  public synchronized Optional<MasterKey> unsealingKey(@Nullable WrappedKey wrapped) {
     if (wrapped == null || !wrapped.vendor().equals(kms.vendor())) {
       return Optional.empty();
     }
     MasterKey key =
         unwrapped.computeIfAbsent(wrapped, _ -> MasterKey.unwrapped(kms.unwrap(wrapped), wrapped));
-    if (unwrapped.size() > UNWRAPPED_KEYS_MAX) {
+    if (unwrapped.size() > MAX_UNWRAPPED_KEYS) {
       unwrapped.pollFirstEntry();
     }
     return Optional.of(key);

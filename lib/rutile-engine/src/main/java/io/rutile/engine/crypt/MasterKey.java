@@ -88,7 +88,7 @@ public final class MasterKey implements MasterKeySource {
   }
 
   @Override
-  public Optional<MasterKey> openingKey(@Nullable WrappedKey stored) {
+  public Optional<MasterKey> unsealingKey(@Nullable WrappedKey stored) {
     return Objects.equals(stored, wrapped) ? Optional.of(this) : Optional.empty();
   }
 

@@ -100,7 +100,7 @@ public record MasterKeySettings(
   public MasterKeySettings {
     if (type.equals(KMS)) {
       require(!keyId.isBlank(), "a KMS master key needs key-id");
-      switch (vendorNamed(vendor)) {
+      switch (parseVendor(vendor)) {
         case AWS -> {
           requireEndpoint(endpoint);
           require(
@@ -131,7 +131,7 @@ public record MasterKeySettings(
   }
 
   public Vendor kmsVendor() {
-    return vendorNamed(vendor);
+    return parseVendor(vendor);
   }
 
   /**
@@ -148,7 +148,7 @@ public record MasterKeySettings(
   }
 
   /** {@code gcp_v2} is TiKV's second client for the same service. */
-  private static Vendor vendorNamed(String name) {
+  private static Vendor parseVendor(String name) {
     return switch (name) {
       case "", "aws" -> Vendor.AWS;
       case "gcp", "gcp_v2" -> Vendor.GCP;

@@ -29,5 +29,5 @@ public interface MasterKeySource {
    * @param wrapped the wrapped key stored with the data; null if a key file sealed it
    * @throws KmsException if the key cannot be obtained from the KMS
    */
-  Optional<MasterKey> openingKey(@Nullable WrappedKey wrapped);
+  Optional<MasterKey> unsealingKey(@Nullable WrappedKey wrapped);
 }

@@ -43,12 +43,12 @@ public final class TornWrites {
     try {
       for (Path file :
           Conversion.list(directory, name -> name.matches("\\d+\\.log|MANIFEST-\\d+"))) {
-        byte[] prefix = EncryptionHeader.read(file);
-        if (isTorn(prefix)) {
-          renewPrefix(file, keys);
-        } else if (EncryptionHeader.is(prefix)
+        byte[] header = EncryptionHeader.read(file);
+        if (isTorn(header)) {
+          rewriteHeader(file, keys);
+        } else if (EncryptionHeader.isValid(header)
             && file.getFileName().toString().startsWith("MANIFEST")) {
-          cutZeroTail(file, keys);
+          truncateZeroTail(file, keys);
         }
       }
     } catch (IOException e) {
@@ -59,28 +59,28 @@ public final class TornWrites {
     }
   }
 
-  private static boolean isTorn(byte[] prefix) {
-    return prefix.length > 0
-        && (EncryptionHeader.isTruncated(prefix) || Arrays.equals(prefix, new byte[prefix.length]));
+  private static boolean isTorn(byte[] header) {
+    return header.length > 0
+        && (EncryptionHeader.isTruncated(header) || Arrays.equals(header, new byte[header.length]));
   }
 
-  private static void renewPrefix(Path file, FileKeys keys) throws IOException {
-    Files.write(file, keys.newPrefix(), StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
+  private static void rewriteHeader(Path file, FileKeys keys) throws IOException {
+    Files.write(file, keys.newHeader(), StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
     LOG.atWarn()
         .addKeyValue("path", file)
         .log("rewrote an encryption header that was never synced");
   }
 
-  private static void cutZeroTail(Path file, FileKeys keys) throws IOException {
+  private static void truncateZeroTail(Path file, FileKeys keys) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       long size = channel.size();
-      long zeros = startOfTrailingZeros(channel);
-      if (size - zeros < HEADER_BYTES) {
+      long zerosStart = startOfTrailingZeros(channel);
+      if (size - zerosStart < HEADER_BYTES) {
         return;
       }
       long end =
-          EncryptionHeader.BYTES + recordBoundary(file, keys, zeros - EncryptionHeader.BYTES);
+          EncryptionHeader.BYTES + recordBoundary(file, keys, zerosStart - EncryptionHeader.BYTES);
       if (size - end >= HEADER_BYTES) {
         channel.truncate(end);
         channel.force(true);

@@ -50,13 +50,13 @@ public final class DeadRangeIndex implements WriteTracker {
      * The number of the latest write at the time of this entry's last use. Races only affect
      * eviction order.
      */
-    long usedAt;
+    long lastUsedWrite;
 
     Entry(DeadRanges.Range range, boolean confirmed, long horizon) {
       this.range = range;
       this.confirmed = confirmed;
       this.horizon = horizon;
-      this.usedAt = horizon;
+      this.lastUsedWrite = horizon;
     }
 
     byte[] start() {
@@ -67,11 +67,11 @@ public final class DeadRangeIndex implements WriteTracker {
       return range.end();
     }
 
-    KeyRange onDisk() {
+    KeyRange dataKeyRange() {
       return new KeyRange(KeyCodec.dataKey(start()), KeyCodec.dataKey(end()));
     }
 
-    Entry part(byte[] start, byte[] end) {
+    Entry subRange(byte[] start, byte[] end) {
       return new Entry(new DeadRanges.Range(start, end, range.deletedTs()), confirmed, horizon);
     }
   }
@@ -100,7 +100,7 @@ public final class DeadRangeIndex implements WriteTracker {
     if (!batch.touches(Cf.WRITE)) {
       return Pending.NONE;
     }
-    long write = numberWrite();
+    long write = nextWriteNumber();
     if (!entries.isEmpty()) {
       batch.forEachInPlace((cf, buffer, keyFrom, keyTo, valueFrom, valueTo) -> {
         if (cf == Cf.WRITE
@@ -120,16 +120,16 @@ public final class DeadRangeIndex implements WriteTracker {
     if (cf != Cf.WRITE) {
       return Pending.NONE;
     }
-    long write = numberWrite();
-    forget(range);
+    long write = nextWriteNumber();
+    invalidate(range);
     return succeeded -> endWrite(write);
   }
 
   /**
-   * Assigns the next write number. The write must then call {@link #onPut} or {@link #forget}
+   * Assigns the next write number. The write must then call {@link #onPut} or {@link #invalidate}
    * before it becomes visible.
    */
-  private synchronized long numberWrite() {
+  private synchronized long nextWriteNumber() {
     long write = lastWrite + 1;
     lastWrite = write;
     inFlight.add(write);
@@ -146,24 +146,24 @@ public final class DeadRangeIndex implements WriteTracker {
    */
   private void onPut(byte[] version) {
     if (find(version) != null) {
-      cut(version);
+      truncateRangeAt(version);
     }
   }
 
-  private synchronized void cut(byte[] version) {
+  private synchronized void truncateRangeAt(byte[] version) {
     Entry hit = find(version);
     if (hit != null) {
       List<Entry> changed = new ArrayList<>(entries);
       changed.remove(hit);
       byte[] row = Arrays.copyOf(version, Math.max(0, version.length - KeyCodec.TIMESTAMP_LENGTH));
-      addUnlessEmpty(changed, hit.part(hit.start(), row));
+      addUnlessEmpty(changed, hit.subRange(hit.start(), row));
       publish(changed);
     }
   }
 
   /** Drops the entries that overlap a range of on-disk keys. */
-  private synchronized void forget(KeyRange changed) {
-    entries = entries.stream().filter(entry -> !entry.onDisk().overlaps(changed)).toList();
+  private synchronized void invalidate(KeyRange changed) {
+    entries = entries.stream().filter(entry -> !entry.dataKeyRange().overlaps(changed)).toList();
   }
 
   /** The ranges for a snapshot that is taken after this call. */
@@ -171,12 +171,12 @@ public final class DeadRangeIndex implements WriteTracker {
     long snapshotHorizon = horizon;
     return new DeadRanges() {
       @Override
-      public @Nullable Range at(byte[] key) {
+      public @Nullable Range rangeContaining(byte[] key) {
         Entry entry = find(key);
         if (entry == null || !entry.confirmed || entry.horizon > snapshotHorizon) {
           return null;
         }
-        entry.usedAt = lastWrite;
+        entry.lastUsedWrite = lastWrite;
         return entry.range;
       }
 
@@ -188,13 +188,13 @@ public final class DeadRangeIndex implements WriteTracker {
       @Override
       public void report(Range range) {
         if (range.start().length <= MAX_KEY_BYTES && range.end().length <= MAX_KEY_BYTES) {
-          learn(range, snapshotHorizon);
+          onReport(range, snapshotHorizon);
         }
       }
     };
   }
 
-  private synchronized void learn(DeadRanges.Range dead, long snapshotHorizon) {
+  private synchronized void onReport(DeadRanges.Range dead, long snapshotHorizon) {
     List<Entry> changed = new ArrayList<>();
     Entry watch = new Entry(dead, false, lastWrite);
     Entry confirmed = new Entry(dead, true, lastWrite);
@@ -206,15 +206,15 @@ public final class DeadRangeIndex implements WriteTracker {
         changed.add(entry);
         continue;
       }
-      addUnlessEmpty(changed, watch.part(uncovered, start));
+      addUnlessEmpty(changed, watch.subRange(uncovered, start));
       uncovered = end;
       if (entry.confirmed || entry.horizon > snapshotHorizon) {
         changed.add(entry);
       } else {
-        changed.add(confirmed.part(start, end));
+        changed.add(confirmed.subRange(start, end));
       }
     }
-    addUnlessEmpty(changed, watch.part(uncovered, dead.end()));
+    addUnlessEmpty(changed, watch.subRange(uncovered, dead.end()));
     publish(changed);
   }
 
@@ -233,8 +233,8 @@ public final class DeadRangeIndex implements WriteTracker {
           && Math.max(last.horizon, entry.horizon) <= snapshotHorizon
           && Bytes.compare(last.end(), entry.start()) == 0) {
         long deletedTs = Math.max(last.range.deletedTs(), entry.range.deletedTs());
-        DeadRanges.Range both = new DeadRanges.Range(last.start(), entry.end(), deletedTs);
-        merged.set(merged.size() - 1, new Entry(both, true, Math.max(last.horizon, entry.horizon)));
+        DeadRanges.Range joined = new DeadRanges.Range(last.start(), entry.end(), deletedTs);
+        merged.set(merged.size() - 1, new Entry(joined, true, Math.max(last.horizon, entry.horizon)));
       } else {
         merged.add(entry);
       }
@@ -244,7 +244,7 @@ public final class DeadRangeIndex implements WriteTracker {
 
   private void publish(List<Entry> changed) {
     while (changed.size() > MAX_ENTRIES) {
-      changed.remove(Collections.min(changed, Comparator.comparingLong(entry -> entry.usedAt)));
+      changed.remove(Collections.min(changed, Comparator.comparingLong(entry -> entry.lastUsedWrite)));
     }
     changed.sort(Comparator.comparing(Entry::start, Bytes.ORDER));
     entries = List.copyOf(changed);
@@ -274,11 +274,11 @@ public final class DeadRangeIndex implements WriteTracker {
     }
   }
 
-  private static byte[] max(byte[] one, byte[] other) {
-    return Bytes.compare(one, other) < 0 ? other : one;
+  private static byte[] max(byte[] a, byte[] b) {
+    return Bytes.compare(a, b) < 0 ? b : a;
   }
 
-  private static byte[] min(byte[] one, byte[] other) {
-    return Bytes.compare(one, other) < 0 ? one : other;
+  private static byte[] min(byte[] a, byte[] b) {
+    return Bytes.compare(a, b) < 0 ? a : b;
   }
 }

@@ -10,21 +10,21 @@ import org.jspecify.annotations.Nullable;
 
 /** A snapshot together with the state of each index at that time. Any thread may read it. */
 final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
-  private final EngineSnapshot plain;
+  private final EngineSnapshot delegate;
 
   private final DeadRanges deadRanges;
-  private final @Nullable RowCache rows;
-  private final long rowTime;
+  private final @Nullable RowCache rowCache;
+  private final long rowCacheTime;
 
   IndexedSnapshot(
-      EngineSnapshot plain, DeadRanges deadRanges, @Nullable RowCache rows, long rowTime) {
+      EngineSnapshot delegate, DeadRanges deadRanges, @Nullable RowCache rowCache, long rowCacheTime) {
 
-    super(plain);
-    this.plain = plain;
+    super(delegate);
+    this.delegate = delegate;
 
     this.deadRanges = deadRanges;
-    this.rows = rows;
-    this.rowTime = rowTime;
+    this.rowCache = rowCache;
+    this.rowCacheTime = rowCacheTime;
   }
 
   @Override
@@ -33,15 +33,15 @@ final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
   }
 
   @Override
-  public void keep(Cf cf, byte[] key, CachedRow row) {
-    if (rows != null) {
-      rows.offer(rowTime, cf, key, row);
+  public void offerToRowCache(Cf cf, byte[] key, CachedRow row) {
+    if (rowCache != null) {
+      rowCache.offer(rowCacheTime, cf, key, row);
     }
   }
 
   @Override
   public void close() {
 
-    plain.close();
+    delegate.close();
   }
 }

@@ -32,14 +32,14 @@ public final class LogFormat {
   /** The first fragment boundary at or after an offset of a block. Checksums are not verified. */
   public static int nextBoundary(byte[] block, int offset) {
     ByteBuffer headers = ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
-    int at = 0;
-    while (at < offset) {
-      if (at + HEADER_BYTES > block.length) {
+    int position = 0;
+    while (position < offset) {
+      if (position + HEADER_BYTES > block.length) {
         return BLOCK_BYTES; // the rest of the block is padding
       }
-      at += HEADER_BYTES + payloadLength(headers, at);
+      position += HEADER_BYTES + payloadLength(headers, position);
     }
-    return at;
+    return position;
   }
 
   public static int checksum(byte type, byte[] payload, int from, int length) {
@@ -54,20 +54,20 @@ public final class LogFormat {
   }
 
   /** Encodes a short payload as a record to be appended to a log of {@code logBytes} bytes. */
-  public static byte[] record(byte[] payload, long logBytes) {
+  public static byte[] encodeRecord(byte[] payload, long logBytes) {
     ByteBuffer out =
         ByteBuffer.allocate(payload.length + 2 * HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    int room = BLOCK_BYTES - (int) (logBytes % BLOCK_BYTES);
-    if (room < HEADER_BYTES) {
-      out.put(new byte[room]);
-      room = BLOCK_BYTES;
+    int blockRemaining = BLOCK_BYTES - (int) (logBytes % BLOCK_BYTES);
+    if (blockRemaining < HEADER_BYTES) {
+      out.put(new byte[blockRemaining]);
+      blockRemaining = BLOCK_BYTES;
     }
-    int fits = room - HEADER_BYTES;
-    if (fits >= payload.length) {
+    int firstFragmentBytes = blockRemaining - HEADER_BYTES;
+    if (firstFragmentBytes >= payload.length) {
       putFragment(out, FULL, payload, 0, payload.length);
     } else {
-      putFragment(out, FIRST, payload, 0, fits);
-      putFragment(out, LAST, payload, fits, payload.length - fits);
+      putFragment(out, FIRST, payload, 0, firstFragmentBytes);
+      putFragment(out, LAST, payload, firstFragmentBytes, payload.length - firstFragmentBytes);
     }
     byte[] bytes = new byte[out.flip().remaining()];
     out.get(bytes);

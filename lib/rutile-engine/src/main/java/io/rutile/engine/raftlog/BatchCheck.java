@@ -13,11 +13,11 @@ public final class BatchCheck implements LogChange.Visitor {
     void copyRange(long groupId, LogRange target);
   }
 
-  private final Ranges before;
+  private final Ranges initialRanges;
   private Long2ObjectHashMap<LogRange> ranges = new Long2ObjectHashMap<>();
 
-  public BatchCheck(Ranges before) {
-    this.before = before;
+  public BatchCheck(Ranges initialRanges) {
+    this.initialRanges = initialRanges;
   }
 
   /** Throws if {@link LogRange} rejects any change. */
@@ -56,7 +56,7 @@ public final class BatchCheck implements LogChange.Visitor {
     LogRange range = ranges.get(groupId);
     if (range == null) {
       range = new LogRange();
-      before.copyRange(groupId, range);
+      initialRanges.copyRange(groupId, range);
       ranges.put(groupId, range);
     }
     return range;

@@ -21,7 +21,7 @@ final class ChangeApplier implements LogChange.Visitor {
   }
 
   /** Sets the location of the frame whose changes come next. */
-  void at(long segment, int frameOffset) {
+  void setFrameLocation(long segment, int frameOffset) {
     segmentId = segment;
     base = frameOffset;
   }
@@ -71,7 +71,7 @@ final class ChangeApplier implements LogChange.Visitor {
   }
 
   private GroupIndex group(long groupId) {
-    GroupIndex known = groups.get(groupId); // computeIfAbsent would lock a shared bucket
-    return known != null ? known : groups.computeIfAbsent(groupId, GroupIndex::new);
+    GroupIndex group = groups.get(groupId); // computeIfAbsent would lock a shared bucket
+    return group != null ? group : groups.computeIfAbsent(groupId, GroupIndex::new);
   }
 }

@@ -31,7 +31,7 @@ public final class DirectoryLock implements AutoCloseable {
    *
    * @throws EngineException of kind LOCKED if it is already locked
    */
-  public static DirectoryLock take(Path path) throws IOException {
+  public static DirectoryLock acquire(Path path) throws IOException {
     Path directory = path.toRealPath();
     if (!HELD.add(directory)) {
       throw inUse(path, "this");

@@ -20,7 +20,7 @@ final class EntryReader {
   private static final int MAX_GAP_BYTES = 4 << 10;
 
   private static final int MAX_RUN_BYTES = 1 << 20;
-  private static final int LOCATE_AT_ONCE = 1024;
+  private static final int LOCATE_BATCH_SIZE = 1024;
 
   private final Map<Long, Segment> segments;
 
@@ -30,12 +30,12 @@ final class EntryReader {
 
   /** The entry, or null when the group does not have it. */
   byte @Nullable [] entry(GroupIndex group, long index) {
-    Run run = new Run(group, index, 1);
+    EntryRun run = new EntryRun(group, index, 1);
     while (run.locate(Long.MAX_VALUE)) {
-      Found found = new Found(1, Long.MAX_VALUE);
-      run.read(segments, found);
-      if (!found.entries.isEmpty()) {
-        return found.entries.getFirst();
+      ReadResult result = new ReadResult(1, Long.MAX_VALUE);
+      run.read(segments, result);
+      if (!result.entries.isEmpty()) {
+        return result.entries.getFirst();
       }
     }
     return null;
@@ -43,10 +43,10 @@ final class EntryReader {
 
   /** The entries in [low, high), up to a total of {@code maxBytes} but at least one. */
   List<byte[]> entries(GroupIndex group, long low, long high, long maxBytes) {
-    Found found = new Found(Math.clamp(high - low, 0, LOCATE_AT_ONCE), maxBytes);
-    for (long next = low; next < high && !found.full; next = low + found.entries.size()) {
-      Run run = new Run(group, next, (int) Math.min(high - next, LOCATE_AT_ONCE));
-      if (!run.locate(found.roomBytes)) {
+    ReadResult result = new ReadResult(Math.clamp(high - low, 0, LOCATE_BATCH_SIZE), maxBytes);
+    for (long next = low; next < high && !result.full; next = low + result.entries.size()) {
+      EntryRun run = new EntryRun(group, next, (int) Math.min(high - next, LOCATE_BATCH_SIZE));
+      if (!run.locate(result.remainingBytes)) {
         throw new CorruptionException(
             SegmentRaftLog.CORRUPTION_CODE,
             "raft log of group "
@@ -58,54 +58,54 @@ final class EntryReader {
                 + ".."
                 + group.last());
       }
-      if (found.mayFit(run.lengths[0])) {
-        run.read(segments, found);
+      if (result.mayFit(run.lengths[0])) {
+        run.read(segments, result);
       }
     }
-    return found.entries;
+    return result.entries;
   }
 
   /** The entries read so far, bounded by their uncompressed size. */
-  private static final class Found {
+  private static final class ReadResult {
     final List<byte[]> entries;
-    long roomBytes;
+    long remainingBytes;
     boolean full;
 
-    Found(int expected, long maxBytes) {
+    ReadResult(int expected, long maxBytes) {
       this.entries = new ArrayList<>(expected);
-      this.roomBytes = maxBytes;
+      this.remainingBytes = maxBytes;
     }
 
     /**
      * Whether there is room for that many bytes. Once this returns false, the result is complete.
      */
     boolean mayFit(int bytes) {
-      full |= !entries.isEmpty() && bytes > roomBytes;
+      full |= !entries.isEmpty() && bytes > remainingBytes;
       return !full;
     }
 
     void offer(byte[] entry) {
       if (mayFit(entry.length)) {
         entries.add(entry);
-        roomBytes -= entry.length;
-        full = roomBytes <= 0;
+        remainingBytes -= entry.length;
+        full = remainingBytes <= 0;
       }
     }
   }
 
   /** Consecutive entries of one group. */
-  private static final class Run {
+  private static final class EntryRun {
     private final GroupIndex group;
     private final long first;
     private final long[] locations;
     private final int[] lengths;
     private int count;
 
-    Run(GroupIndex group, long first, int atMost) {
+    EntryRun(GroupIndex group, long first, int maxEntries) {
       this.group = group;
       this.first = first;
-      this.locations = new long[atMost];
-      this.lengths = new int[atMost];
+      this.locations = new long[maxEntries];
+      this.lengths = new int[maxEntries];
     }
 
     /** Looks up the entries in the index; false if the group does not have the first. */
@@ -115,7 +115,7 @@ final class EntryReader {
     }
 
     /** Adds the entries that one read covers; none if they have moved and must be located again. */
-    void read(Map<Long, Segment> segments, Found into) {
+    void read(Map<Long, Segment> segments, ReadResult result) {
       Segment segment = segments.get(GroupIndex.segmentOf(locations[0]));
       int slot = segment == null ? -1 : segment.gate.tryEnter();
       if (segment == null || slot < 0) {
@@ -123,7 +123,7 @@ final class EntryReader {
         return;
       }
       try {
-        int coalesced = coalesced();
+        int coalesced = coalescedCount();
         long start = GroupIndex.offsetOf(locations[0]) - (long) LogChange.ENTRY_HEADER_BYTES;
         long end = GroupIndex.offsetOf(locations[coalesced - 1]) + (long) lengths[coalesced - 1];
         byte[] bytes = new byte[(int) (end - start)];
@@ -134,8 +134,8 @@ final class EntryReader {
               EngineException.Kind.IO, segment.path + " at offset " + start + ": " + e, e);
         }
         CRC32C crc = new CRC32C();
-        for (int i = 0; i < coalesced && !into.full; i++) {
-          into.offer(verified(segment, crc, bytes, start, i));
+        for (int i = 0; i < coalesced && !result.full; i++) {
+          result.offer(verifyEntry(segment, crc, bytes, start, i));
         }
       } finally {
         segment.gate.exit(slot);
@@ -143,18 +143,18 @@ final class EntryReader {
     }
 
     /** How many leading entries are in the same file and close enough for one read. */
-    private int coalesced() {
+    private int coalescedCount() {
       long segmentId = GroupIndex.segmentOf(locations[0]);
       long start = GroupIndex.offsetOf(locations[0]);
       int coalesced = 1;
       while (coalesced < count) {
         long previousEnd =
             GroupIndex.offsetOf(locations[coalesced - 1]) + (long) lengths[coalesced - 1];
-        long at = GroupIndex.offsetOf(locations[coalesced]);
+        long offset = GroupIndex.offsetOf(locations[coalesced]);
         if (GroupIndex.segmentOf(locations[coalesced]) != segmentId
-            || at < previousEnd
-            || at - previousEnd > MAX_GAP_BYTES
-            || at + lengths[coalesced] - start > MAX_RUN_BYTES) {
+            || offset < previousEnd
+            || offset - previousEnd > MAX_GAP_BYTES
+            || offset + lengths[coalesced] - start > MAX_RUN_BYTES) {
           break;
         }
         coalesced++;
@@ -162,7 +162,7 @@ final class EntryReader {
       return coalesced;
     }
 
-    private byte[] verified(Segment segment, CRC32C crc, byte[] bytes, long start, int i) {
+    private byte[] verifyEntry(Segment segment, CRC32C crc, byte[] bytes, long start, int i) {
       int header = (int) (GroupIndex.offsetOf(locations[i]) - start) - LogChange.ENTRY_HEADER_BYTES;
       int stored = (int) LogBatch.INT.get(bytes, header + 4) ^ LogChange.entryFlag(bytes, header);
       int length = lengths[i];

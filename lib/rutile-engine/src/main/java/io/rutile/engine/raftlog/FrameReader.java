@@ -44,7 +44,7 @@ final class FrameReader {
   }
 
   /** The frame at {@code offset}; null unless it is intact and belongs to this segment. */
-  @Nullable Frame at(long offset) throws IOException {
+  @Nullable Frame readFrame(long offset) throws IOException {
     if (offset + LogBatch.FRAME_HEADER_BYTES > fileBytes) {
       return null;
     }
@@ -54,18 +54,18 @@ final class FrameReader {
       return null;
     }
     int payloadBytes = (int) LogBatch.INT.get(window, header);
-    long longest = fileBytes - offset - LogBatch.FRAME_HEADER_BYTES;
-    if (payloadBytes <= 0 || payloadBytes > longest) {
+    long maxPayloadBytes = fileBytes - offset - LogBatch.FRAME_HEADER_BYTES;
+    if (payloadBytes <= 0 || payloadBytes > maxPayloadBytes) {
       return null;
     }
     int frameBytes = (int) Math.min(LogBatch.frameBytes(payloadBytes), fileBytes - offset);
     load(offset, frameBytes);
     header = (int) (offset - windowStart);
-    int stored = (int) LogBatch.INT.get(window, header + LogBatch.CRC_OFFSET);
+    int storedCrc = (int) LogBatch.INT.get(window, header + LogBatch.CRC_OFFSET);
     int payloadEnd = LogBatch.FRAME_HEADER_BYTES + payloadBytes;
     crc.reset();
     crc.update(window, header + LogBatch.SEQUENCE_OFFSET, payloadEnd - LogBatch.SEQUENCE_OFFSET);
-    if ((int) crc.getValue() != stored) {
+    if ((int) crc.getValue() != storedCrc) {
       return null;
     }
     byte[] bytes = new byte[LogBatch.frameBytes(payloadBytes)];
@@ -75,10 +75,10 @@ final class FrameReader {
 
   /** The first intact frame of this segment that begins after {@code offset}. */
   @Nullable Frame firstAfter(long offset) throws IOException {
-    for (long at = offset + LogBatch.ALIGNMENT;
-        at + LogBatch.FRAME_HEADER_BYTES <= fileBytes;
-        at += LogBatch.ALIGNMENT) {
-      Frame frame = at(at);
+    for (long position = offset + LogBatch.ALIGNMENT;
+        position + LogBatch.FRAME_HEADER_BYTES <= fileBytes;
+        position += LogBatch.ALIGNMENT) {
+      Frame frame = readFrame(position);
       if (frame != null) {
         return frame;
       }
@@ -90,9 +90,9 @@ final class FrameReader {
     if (offset >= windowStart && offset + length <= windowStart + window.length) {
       return;
     }
-    int wanted = (int) Math.min(fileBytes - offset, Math.max(length, WINDOW_BYTES));
-    if (window.length != wanted) {
-      window = new byte[wanted];
+    int windowBytes = (int) Math.min(fileBytes - offset, Math.max(length, WINDOW_BYTES));
+    if (window.length != windowBytes) {
+      window = new byte[windowBytes];
     }
     segment.file().read(window, offset);
     windowStart = offset;

@@ -90,11 +90,11 @@ final class GroupIndex {
    * Fills in the locations and lengths of the entries from {@code low} on, as far as the arrays,
    * the range and {@code maxBytes} allow, but at least one. Returns their number.
    */
-  synchronized int locate(long low, long maxBytes, long[] intoLocations, int[] intoLengths) {
+  synchronized int locate(long low, long maxBytes, long[] outLocations, int[] outLengths) {
     if (!range.contains(low)) {
       return 0;
     }
-    int limit = (int) Math.min(intoLocations.length, range.last() - low + 1);
+    int limit = (int) Math.min(outLocations.length, range.last() - low + 1);
     long bytes = 0;
     for (int i = 0; i < limit; i++) {
       int slot = slot(low + i);
@@ -102,8 +102,8 @@ final class GroupIndex {
       if (i > 0 && bytes > maxBytes) {
         return i;
       }
-      intoLocations[i] = locations[slot];
-      intoLengths[i] = lengths[slot];
+      outLocations[i] = locations[slot];
+      outLengths[i] = lengths[slot];
     }
     return limit;
   }
@@ -126,7 +126,7 @@ final class GroupIndex {
     }
     range.append(groupId, firstIndex, entries.count());
     reserve(range.last() - range.first() + 1, range.first(), firstIndex - 1);
-    place(segmentId, base, entries, buffer, live);
+    indexEntries(segmentId, base, entries, buffer, live);
   }
 
   synchronized void compact(long firstKept, LiveBytes live) {
@@ -163,18 +163,18 @@ final class GroupIndex {
     }
     LogChange.Entries entries = rewritten.entries();
     release(entries.firstIndex(), entries.firstIndex() + entries.count() - 1, live);
-    place(segmentId, base, entries, buffer, live);
+    indexEntries(segmentId, base, entries, buffer, live);
     rangeSegment = segmentId;
   }
 
   /** The contents of a REWRITE record. */
   record RewrittenRange(long first, long last, LogChange.Entries entries) {}
 
-  synchronized boolean stateIsIn(long segmentId) {
+  synchronized boolean isStateInSegment(long segmentId) {
     return state != null && stateSegment == segmentId;
   }
 
-  synchronized boolean rangeIsIn(long segmentId) {
+  synchronized boolean isRangeInSegment(long segmentId) {
     return range.established() && rangeSegment == segmentId;
   }
 
@@ -182,7 +182,7 @@ final class GroupIndex {
    * Returns the index of the first entry at or after {@code from} that is in this segment or an
    * older one, or -1 if there is none.
    */
-  synchronized long firstUpTo(long segmentId, long from) {
+  synchronized long firstIndexUpToSegment(long segmentId, long from) {
     for (long index = Math.max(from, range.first()); index <= range.last(); index++) {
       if (segmentOf(locations[slot(index)]) <= segmentId) {
         return index;
@@ -214,17 +214,17 @@ final class GroupIndex {
     }
   }
 
-  private void place(
+  private void indexEntries(
       long segmentId, int base, LogChange.Entries entries, byte[] buffer, LiveBytes live) {
-    int at = entries.offset();
+    int offset = entries.offset();
     long bytes = 0;
     for (int i = 0; i < entries.count(); i++) {
       int slot = slot(entries.firstIndex() + i);
-      int length = LogChange.entryLength(buffer, at);
-      locations[slot] = location(segmentId, base + at + LogChange.ENTRY_HEADER_BYTES);
+      int length = LogChange.entryLength(buffer, offset);
+      locations[slot] = location(segmentId, base + offset + LogChange.ENTRY_HEADER_BYTES);
       lengths[slot] = length;
       bytes += length + LogChange.ENTRY_HEADER_BYTES;
-      at += LogChange.ENTRY_HEADER_BYTES + length;
+      offset += LogChange.ENTRY_HEADER_BYTES + length;
     }
     live.add(segmentId, bytes);
   }
@@ -235,15 +235,15 @@ final class GroupIndex {
     long bytes = 0;
     for (long index = from; index <= to; index++) {
       int slot = slot(index);
-      long owner = segmentOf(locations[slot]);
-      if (owner != segmentId) {
+      long entrySegment = segmentOf(locations[slot]);
+      if (entrySegment != segmentId) {
         if (bytes > 0) {
           live.add(segmentId, -bytes);
         }
-        segmentId = owner;
+        segmentId = entrySegment;
         bytes = 0;
       }
-      if (owner != MISSING) {
+      if (entrySegment != MISSING) {
         bytes += lengths[slot] + LogChange.ENTRY_HEADER_BYTES;
         locations[slot] = MISSING;
       }

@@ -33,7 +33,7 @@ public final class LogBatch implements RaftLogBatch {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private static final int INITIAL_BYTES = FRAME_HEADER_BYTES;
-  private static final int RETAINED_BYTES = 16 << 20;
+  private static final int MAX_RETAINED_BYTES = 16 << 20;
   private static final int MAX_BYTES = 1 << 30;
 
   private final CRC32C crc = new CRC32C();
@@ -139,7 +139,7 @@ public final class LogBatch implements RaftLogBatch {
   public void clear() {
     size = FRAME_HEADER_BYTES;
     formatVersion = Segment.PLAIN_FORMAT;
-    if (buffer.length > RETAINED_BYTES) {
+    if (buffer.length > MAX_RETAINED_BYTES) {
       buffer = new byte[INITIAL_BYTES];
     }
   }
@@ -180,8 +180,8 @@ public final class LogBatch implements RaftLogBatch {
   static int entryCrc(CRC32C crc, long groupId, long index, byte[] bytes, int offset, int length) {
     crc.reset();
     crc.update(bytes, offset, length);
-    long owner = groupId * 0x9E3779B97F4A7C15L + index * 0xC2B2AE3D27D4EB4FL;
-    return (int) crc.getValue() ^ (int) (owner >>> 32) ^ (int) owner;
+    long positionHash = groupId * 0x9E3779B97F4A7C15L + index * 0xC2B2AE3D27D4EB4FL;
+    return (int) crc.getValue() ^ (int) (positionHash >>> 32) ^ (int) positionHash;
   }
 
   private void begin(byte tag, long groupId, long payloadBytes) {
@@ -198,14 +198,14 @@ public final class LogBatch implements RaftLogBatch {
       int length = encoder.size(entry);
       reserve(8L + length);
       encoder.write(entry, buffer, size + 8);
-      int stored = compressor.compress(buffer, size + 8, length);
-      if (stored < length) {
+      int storedLength = compressor.compress(buffer, size + 8, length);
+      if (storedLength < length) {
         formatVersion = Segment.COMPRESSED_FORMAT;
       }
-      int flag = stored < length ? LogChange.COMPRESSED : 0;
-      writeInt(stored | flag);
-      writeInt(entryCrc(crc, groupId, index++, buffer, size + 4, stored) ^ flag);
-      size += stored;
+      int flag = storedLength < length ? LogChange.COMPRESSED : 0;
+      writeInt(storedLength | flag);
+      writeInt(entryCrc(crc, groupId, index++, buffer, size + 4, storedLength) ^ flag);
+      size += storedLength;
     }
   }
 
@@ -225,8 +225,8 @@ public final class LogBatch implements RaftLogBatch {
   }
 
   @Override
-  public void reserve(long more) {
-    long needed = size + more;
+  public void reserve(long extraBytes) {
+    long needed = size + extraBytes;
     if (needed > buffer.length) {
       if (needed > MAX_BYTES) {
         throw new EngineException(

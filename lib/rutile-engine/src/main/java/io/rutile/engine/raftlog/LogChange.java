@@ -92,59 +92,59 @@ public final class LogChange {
    * @throws IndexOutOfBoundsException or IllegalStateException if the bytes are malformed
    */
   static void forEach(byte[] buffer, int from, int to, Visitor visitor) {
-    int at = from;
-    while (at < to) {
-      byte tag = buffer[at];
-      long id = (long) LogBatch.LONG.get(buffer, at + 1);
-      at += 9;
+    int position = from;
+    while (position < to) {
+      byte tag = buffer[position];
+      long id = (long) LogBatch.LONG.get(buffer, position + 1);
+      position += 9;
       switch (tag) {
         case APPEND -> {
-          long firstIndex = (long) LogBatch.LONG.get(buffer, at);
-          int count = (int) LogBatch.INT.get(buffer, at + 8);
-          visitor.append(id, firstIndex, count, buffer, at + 12);
-          at = skipEntries(buffer, at + 12, count);
+          long firstIndex = (long) LogBatch.LONG.get(buffer, position);
+          int count = (int) LogBatch.INT.get(buffer, position + 8);
+          visitor.append(id, firstIndex, count, buffer, position + 12);
+          position = skipEntries(buffer, position + 12, count);
         }
         case STATE -> {
-          int length = (int) LogBatch.INT.get(buffer, at);
-          visitor.state(id, Arrays.copyOfRange(buffer, at + 4, at + 4 + length));
-          at += 4 + length;
+          int length = (int) LogBatch.INT.get(buffer, position);
+          visitor.state(id, Arrays.copyOfRange(buffer, position + 4, position + 4 + length));
+          position += 4 + length;
         }
         case COMPACT -> {
-          visitor.compact(id, (long) LogBatch.LONG.get(buffer, at));
-          at += 8;
+          visitor.compact(id, (long) LogBatch.LONG.get(buffer, position));
+          position += 8;
         }
         case RESET -> {
-          visitor.reset(id, (long) LogBatch.LONG.get(buffer, at));
-          at += 8;
+          visitor.reset(id, (long) LogBatch.LONG.get(buffer, position));
+          position += 8;
         }
         case REMOVE -> visitor.remove(id);
         case REWRITE -> {
-          int count = (int) LogBatch.INT.get(buffer, at + 24);
-          long firstIndex = (long) LogBatch.LONG.get(buffer, at + 16);
-          Entries entries = new Entries(firstIndex, count, at + 28);
+          int count = (int) LogBatch.INT.get(buffer, position + 24);
+          long firstIndex = (long) LogBatch.LONG.get(buffer, position + 16);
+          Entries entries = new Entries(firstIndex, count, position + 28);
           visitor.rewrite(
               id,
-              (long) LogBatch.LONG.get(buffer, at),
-              (long) LogBatch.LONG.get(buffer, at + 8),
+              (long) LogBatch.LONG.get(buffer, position),
+              (long) LogBatch.LONG.get(buffer, position + 8),
               entries,
               buffer);
-          at = skipEntries(buffer, at + 28, count);
+          position = skipEntries(buffer, position + 28, count);
         }
         case TRIM -> visitor.trim(id);
         default -> throw new IllegalStateException("unknown raft log record type " + tag);
       }
     }
-    if (at != to) {
+    if (position != to) {
       throw new IllegalStateException(
-          "the last record overruns its frame by " + (at - to) + " bytes");
+          "the last record overruns its frame by " + (position - to) + " bytes");
     }
   }
 
   private static int skipEntries(byte[] buffer, int offset, int count) {
-    int at = offset;
+    int position = offset;
     for (int i = 0; i < count; i++) {
-      at = nextEntry(buffer, at);
+      position = nextEntry(buffer, position);
     }
-    return at;
+    return position;
   }
 }

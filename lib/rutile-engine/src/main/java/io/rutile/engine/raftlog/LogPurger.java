@@ -32,25 +32,25 @@ final class LogPurger {
    * A segment's live entries are rewritten, without waiting for log compaction, if they fill at
    * most 1/8 of it.
    */
-  private static final int MOVABLE_SHARE = 8;
+  private static final int REWRITE_DIVISOR = 8;
 
   private static final int CHUNK_BYTES = 256 << 10;
   private static final int CHUNK_ENTRIES = 1024;
 
   private final SegmentRaftLog log;
   private final RaftLogConfig config;
-  private final long indexBytesMax;
-  private final ReentrantLock purging = new ReentrantLock();
+  private final long maxIndexBytes;
+  private final ReentrantLock purgeLock = new ReentrantLock();
 
-  LogPurger(SegmentRaftLog log, RaftLogConfig config, long indexBytesMax) {
+  LogPurger(SegmentRaftLog log, RaftLogConfig config, long maxIndexBytes) {
     this.log = log;
     this.config = config;
-    this.indexBytesMax = indexBytesMax;
+    this.maxIndexBytes = maxIndexBytes;
   }
 
   /** Frees as much as possible. Returns immediately if another purge is running. */
-  void purge(long maxBytes, LongConsumer laggard) {
-    if (!purging.tryLock()) {
+  void purge(long maxBytes, LongConsumer onLaggingGroup) {
+    if (!purgeLock.tryLock()) {
       return;
     }
     try {
@@ -58,24 +58,24 @@ final class LogPurger {
           Math.clamp(maxBytes, config.targetFileSizeBytes(), config.purgeThresholdBytes());
       delete(locked(log.directory()::takeSurplus));
       long end = locked(() -> log.activeSegment().id);
-      Segment oldest = locked(() -> freeable(end, threshold));
+      Segment oldest = locked(() -> nextSegmentToFree(end, threshold));
       while (oldest != null) {
         rewriteLiveData(oldest);
         Segment emptied = oldest;
         delete(locked(() -> log.dropOldest(emptied)));
-        oldest = locked(() -> freeable(end, threshold));
+        oldest = locked(() -> nextSegmentToFree(end, threshold));
       }
       while (log.directory().recycledCount() > 0 && bytesWithRecycled() > maxBytes) {
         delete(locked(log.directory()::takeRecycled));
       }
-      reportLaggards(locked(() -> lastSurplus(threshold)), laggard);
+      reportLaggingGroups(locked(() -> lastExcessSegmentId(threshold)), onLaggingGroup);
     } finally {
-      purging.unlock();
+      purgeLock.unlock();
     }
   }
 
   private long bytesWithRecycled() {
-    return log.sumPositions() + log.directory().recycledCount() * config.targetFileSizeBytes();
+    return log.totalSegmentBytes() + log.directory().recycledCount() * config.targetFileSizeBytes();
   }
 
   private <T extends @Nullable Object> T locked(Supplier<T> action) {
@@ -96,53 +96,53 @@ final class LogPurger {
     try {
       GradualDelete.delete(retired);
     } catch (IOException e) {
-      throw SegmentRaftLog.translated(retired + ": failed to delete", e);
+      throw SegmentRaftLog.toEngineException(retired + ": failed to delete", e);
     }
   }
 
   /** The oldest segment, if it is before {@code end} and worth emptying. */
-  private @Nullable Segment freeable(long end, long threshold) {
+  private @Nullable Segment nextSegmentToFree(long end, long threshold) {
     Segment oldest = log.oldestClosed();
     if (oldest == null || oldest.id >= end) {
       return null;
     }
     long live = oldest.liveBytes();
-    long used = log.sumPositions();
+    long used = log.totalSegmentBytes();
     // Normally leave the newest closed segment alone: most of its live entries are about to be
     // truncated.
-    boolean settled = oldest.id + 1 < end || used > threshold;
+    boolean oldEnough = oldest.id + 1 < end || used > threshold;
     boolean worthwhile =
         live == 0
-            || settled && live <= config.targetFileSizeBytes() / MOVABLE_SHARE
-            || settled && log.liveBytesLocked() <= used / MOVABLE_SHARE
+            || oldEnough && live <= config.targetFileSizeBytes() / REWRITE_DIVISOR
+            || oldEnough && log.liveBytesLocked() <= used / REWRITE_DIVISOR
             || used > 2 * threshold && log.liveBytesLocked() <= used / 2;
     return worthwhile ? oldest : null;
   }
 
   /** The ID of the last segment that must be freed to get below the threshold; 0 for none. */
-  private long lastSurplus(long threshold) {
-    long surplus = log.sumPositions() - threshold;
+  private long lastExcessSegmentId(long threshold) {
+    long excessBytes = log.totalSegmentBytes() - threshold;
     long last = 0;
     for (Segment segment : log.closedSegments()) {
-      if (surplus <= 0) {
+      if (excessBytes <= 0) {
         break;
       }
-      surplus -= segment.position();
+      excessBytes -= segment.position();
       last = segment.id;
     }
     return last;
   }
 
-  private void reportLaggards(long lastSurplus, LongConsumer laggard) {
+  private void reportLaggingGroups(long lastExcessSegmentId, LongConsumer onLaggingGroup) {
     LongSummaryStatistics indexes =
         log.groups().values().stream().mapToLong(GroupIndex::heapBytes).summaryStatistics();
-    if (lastSurplus == 0 && indexes.getSum() <= indexBytesMax) {
+    if (lastExcessSegmentId == 0 && indexes.getSum() <= maxIndexBytes) {
       return;
     }
     for (GroupIndex group : log.groups().values()) {
-      if ((lastSurplus > 0 && group.firstUpTo(lastSurplus, 0) >= 0)
-          || (indexes.getSum() > indexBytesMax && group.heapBytes() >= indexes.getAverage())) {
-        laggard.accept(group.groupId);
+      if ((lastExcessSegmentId > 0 && group.firstIndexUpToSegment(lastExcessSegmentId, 0) >= 0)
+          || (indexes.getSum() > maxIndexBytes && group.heapBytes() >= indexes.getAverage())) {
+        onLaggingGroup.accept(group.groupId);
       }
     }
   }
@@ -150,12 +150,12 @@ final class LogPurger {
   private void rewriteLiveData(Segment oldest) {
     LogBatch chunk = log.newBatch();
     for (GroupIndex group : log.groups().values()) {
-      boolean more = true;
-      while (more) {
+      boolean hasMore = true;
+      while (hasMore) {
         log.writeLock().lock();
         try {
           log.requireUsable();
-          more = rewriteChunk(group, oldest, chunk);
+          hasMore = rewriteChunk(group, oldest, chunk);
         } finally {
           log.writeLock().unlock();
         }
@@ -168,7 +168,7 @@ final class LogPurger {
     if (log.groups().get(group.groupId) != group) {
       return false;
     }
-    if (group.stateIsIn(oldest.id)) {
+    if (group.isStateInSegment(oldest.id)) {
       byte[] state = group.state();
       if (state != null) {
         chunk.putState(group.groupId, state);
@@ -176,20 +176,20 @@ final class LogPurger {
     }
     LogRange range = new LogRange();
     group.copyRangeTo(range);
-    long from = group.firstUpTo(oldest.id, range.first());
+    long from = group.firstIndexUpToSegment(oldest.id, range.first());
     if (from >= 0) {
       long to = from + 1;
       while (to - from < CHUNK_ENTRIES && GroupIndex.segmentOf(group.locationOf(to)) == oldest.id) {
         to++;
       }
       chunk.rewrite(group.groupId, range, from, log.reader().entries(group, from, to, CHUNK_BYTES));
-    } else if (group.rangeIsIn(oldest.id)) {
+    } else if (group.isRangeInSegment(oldest.id)) {
       chunk.rewrite(group.groupId, range, range.first(), List.of());
     }
     if (!chunk.isEmpty()) {
       log.commit(chunk, false);
       chunk.clear();
     }
-    return group.firstUpTo(oldest.id, 0) >= 0;
+    return group.firstIndexUpToSegment(oldest.id, 0) >= 0;
   }
 }

@@ -40,12 +40,12 @@ public final class LogRange {
   public void append(long groupId, long firstIndex, int count) {
     if (!established) {
       if (firstIndex < 1) {
-        throw refused(groupId, "cannot append at index " + firstIndex);
+        throw invalidChange(groupId, "cannot append at index " + firstIndex);
       }
       established = true;
       first = firstIndex;
     } else if (firstIndex < first || firstIndex > last + 1) {
-      throw refused(
+      throw invalidChange(
           groupId, "cannot append at index " + firstIndex + " to entries " + first + ".." + last);
     }
     last = firstIndex + count - 1;
@@ -57,7 +57,7 @@ public final class LogRange {
       return;
     }
     if (firstKept > last + 1) {
-      throw refused(
+      throw invalidChange(
           groupId, "cannot compact to index " + firstKept + " with entries " + first + ".." + last);
     }
     first = firstKept;
@@ -66,7 +66,7 @@ public final class LogRange {
   /** Restarts the log, empty, at {@code firstIndex}. */
   public void reset(long groupId, long firstIndex) {
     if (firstIndex < 1) {
-      throw refused(groupId, "cannot reset to index " + firstIndex);
+      throw invalidChange(groupId, "cannot reset to index " + firstIndex);
     }
     set(firstIndex, firstIndex - 1);
   }
@@ -84,8 +84,8 @@ public final class LogRange {
     last = newLast;
   }
 
-  private static EngineException refused(long groupId, String what) {
+  private static EngineException invalidChange(long groupId, String reason) {
     return new EngineException(
-        EngineException.Kind.INVALID_ARGUMENT, "raft log of group " + groupId + ": " + what);
+        EngineException.Kind.INVALID_ARGUMENT, "raft log of group " + groupId + ": " + reason);
   }
 }

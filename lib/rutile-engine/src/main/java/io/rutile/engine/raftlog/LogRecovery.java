@@ -32,7 +32,7 @@ final class LogRecovery {
   private final ChangeApplier applier = new ChangeApplier(groups, this::addLiveBytes, this::onTrim);
   private final SegmentDirectory directory;
   private long lastSequence;
-  private long lowestNeeded;
+  private long minNeededSegmentId;
 
   LogRecovery(SegmentDirectory directory) {
     this.directory = directory;
@@ -49,8 +49,8 @@ final class LogRecovery {
   }
 
   /** The lowest segment id that is needed. */
-  long lowestNeeded() {
-    return lowestNeeded;
+  long minNeededSegmentId() {
+    return minNeededSegmentId;
   }
 
   /** Replays all segments, and sets each one's end position and live bytes. */
@@ -64,19 +64,19 @@ final class LogRecovery {
     Segment previous = null;
     for (Segment segment : opened) {
       if (previous != null) {
-        requireFollows(previous, segment);
+        requireConsecutive(previous, segment);
       }
       segments.put(segment.id, segment);
-      lowestNeeded = Math.max(lowestNeeded, segment.lowestNeeded);
+      minNeededSegmentId = Math.max(minNeededSegmentId, segment.minNeededSegmentId);
       replay(segment, segment == opened.getLast());
       previous = segment;
     }
-    if (first.id > lowestNeeded) {
+    if (first.id > minNeededSegmentId) {
       throw new CorruptionException(
           SegmentRaftLog.CORRUPTION_CODE,
           directory.path()
               + ": segment "
-              + SegmentDirectory.segmentName(lowestNeeded)
+              + SegmentDirectory.segmentName(minNeededSegmentId)
               + " is missing");
     }
     for (GroupIndex group : groups.values()) {
@@ -84,7 +84,7 @@ final class LogRecovery {
     }
   }
 
-  private void requireFollows(Segment previous, Segment segment) {
+  private void requireConsecutive(Segment previous, Segment segment) {
     if (segment.id != previous.id + 1) {
       throw new CorruptionException(
           SegmentRaftLog.CORRUPTION_CODE,
@@ -108,7 +108,7 @@ final class LogRecovery {
     FrameReader reader = new FrameReader(segment);
     long offset = Segment.HEADER_BYTES;
     while (true) {
-      FrameReader.Frame frame = reader.at(offset);
+      FrameReader.Frame frame = reader.readFrame(offset);
       if (frame == null) {
         break;
       }
@@ -124,11 +124,11 @@ final class LogRecovery {
     }
     segment.resumeAt(offset);
     if (isLast) {
-      cutTail(segment, reader, offset);
+      truncateTail(segment, reader, offset);
     }
   }
 
-  private void cutTail(Segment segment, FrameReader reader, long end) throws IOException {
+  private void truncateTail(Segment segment, FrameReader reader, long end) throws IOException {
     long eraseTo = 0;
     for (FrameReader.Frame later = reader.firstAfter(end);
         later != null;
@@ -161,8 +161,8 @@ final class LogRecovery {
     segment.force();
   }
 
-  private void requireSyncedFrames(String where) throws IOException {
-    MarkFile mark = directory.synced();
+  private void requireSyncedFrames(String location) throws IOException {
+    MarkFile mark = directory.syncedMark();
     long synced = mark.read().map(numbers -> numbers[0]).orElse(0L);
     if (synced > lastSequence) {
       throw new CorruptionException(
@@ -170,7 +170,7 @@ final class LogRecovery {
           Texts.format(
               "%s: the Raft log ends at frame %d, but frame %d was synced, so its end is corrupt or"
                   + " missing. %s",
-              where, lastSequence, synced, mark.overrideHint()));
+              location, lastSequence, synced, mark.overrideHint()));
     }
   }
 
@@ -185,7 +185,7 @@ final class LogRecovery {
   }
 
   private void apply(Segment segment, FrameReader.Frame frame) {
-    applier.at(segment.id, (int) frame.offset());
+    applier.setFrameLocation(segment.id, (int) frame.offset());
     try {
       LogChange.forEach(frame.bytes(), LogBatch.FRAME_HEADER_BYTES, frame.payloadEnd(), applier);
     } catch (EngineException | IndexOutOfBoundsException | IllegalStateException e) {
@@ -197,13 +197,13 @@ final class LogRecovery {
   }
 
   private void onTrim(long segmentId) {
-    lowestNeeded = Math.max(lowestNeeded, segmentId);
+    minNeededSegmentId = Math.max(minNeededSegmentId, segmentId);
   }
 
   private void addLiveBytes(long segmentId, long delta) {
     Segment segment = segments.get(segmentId);
     if (segment != null) {
-      segment.addLive(delta);
+      segment.addLiveBytes(delta);
     }
   }
 }

@@ -18,7 +18,7 @@ final class NoSpace {
   private static final int ENOSPC = 28;
   private static final int EDQUOT = System.getProperty("os.name").equals("Linux") ? 122 : 69;
 
-  private static final List<String> TEXTS = texts();
+  private static final List<String> MESSAGES = loadMessages();
 
   private NoSpace() {}
 
@@ -29,14 +29,14 @@ final class NoSpace {
       return false;
     }
     String text = message.toLowerCase(Locale.ROOT);
-    return TEXTS.stream().anyMatch(text::contains);
+    return MESSAGES.stream().anyMatch(text::contains);
   }
 
-  private static List<String> texts() {
+  private static List<String> loadMessages() {
     List<String> texts = new ArrayList<>(List.of("no space left", "quota exceeded"));
     try {
-      texts.add(text(ENOSPC));
-      texts.add(text(EDQUOT));
+      texts.add(strerror(ENOSPC));
+      texts.add(strerror(EDQUOT));
     } catch (Throwable e) {
       // Without strerror, the English messages are the best guess.
     }
@@ -44,15 +44,15 @@ final class NoSpace {
   }
 
   @SuppressWarnings("restricted") // One call into the C library.
-  private static String text(int number) throws Throwable {
+  private static String strerror(int errno) throws Throwable {
     MemorySegment text =
         (MemorySegment)
             Linker.nativeLinker()
                 .downcallHandle(
                     Linker.nativeLinker().defaultLookup().findOrThrow("strerror"),
                     FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT))
-                .invokeExact(number);
-    Charset names = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
-    return text.reinterpret(Long.MAX_VALUE).getString(0, names).toLowerCase(Locale.ROOT);
+                .invokeExact(errno);
+    Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+    return text.reinterpret(Long.MAX_VALUE).getString(0, charset).toLowerCase(Locale.ROOT);
   }
 }

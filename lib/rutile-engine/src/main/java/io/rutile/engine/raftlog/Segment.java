@@ -49,7 +49,7 @@ final class Segment {
   final int formatVersion;
   final Path path;
   final long firstSequence;
-  final long lowestNeeded;
+  final long minNeededSegmentId;
   final UseGate gate;
 
   private final SegmentFile file;
@@ -64,7 +64,7 @@ final class Segment {
     this.path = path;
     this.file = file;
     this.firstSequence = header.firstSequence;
-    this.lowestNeeded = header.lowestNeeded;
+    this.minNeededSegmentId = header.minNeededSegmentId;
     this.gate = new UseGate(path.toString(), GATE_STRIPES);
     this.targetBytes = targetBytes;
     this.position = HEADER_BYTES;
@@ -72,12 +72,12 @@ final class Segment {
   }
 
   /** The segment header. */
-  record Header(int formatVersion, long id, long firstSequence, long lowestNeeded) {
+  record Header(int formatVersion, long id, long firstSequence, long minNeededSegmentId) {
     ByteBuffer encode() {
       byte[] bytes = new byte[HEADER_BYTES];
       ByteBuffer out = ByteBuffer.wrap(bytes);
       out.putLong(MAGIC).putInt(formatVersion).putInt(0);
-      out.putLong(id).putLong(firstSequence).putLong(lowestNeeded);
+      out.putLong(id).putLong(firstSequence).putLong(minNeededSegmentId);
       out.putInt(12, crc(bytes));
       return out.clear();
     }
@@ -107,13 +107,13 @@ final class Segment {
     }
   }
 
-  static CorruptionException corrupt(Path path, long offset, String what) {
+  static CorruptionException corrupt(Path path, long offset, String reason) {
     return new CorruptionException(
-        SegmentRaftLog.CORRUPTION_CODE, path + " at offset " + offset + ": " + what);
+        SegmentRaftLog.CORRUPTION_CODE, path + " at offset " + offset + ": " + reason);
   }
 
   /** Allocates the direct buffer through which frames are written; one per log. */
-  static ByteBuffer newStaging() {
+  static ByteBuffer newStagingBuffer() {
     return ByteBuffer.allocateDirect(STAGING_BYTES);
   }
 
@@ -139,21 +139,21 @@ final class Segment {
     return liveBytes;
   }
 
-  void addLive(long delta) {
+  void addLiveBytes(long delta) {
     liveBytes += delta;
   }
 
   /** Appends a frame. If this throws, the file holds no complete new frame. */
   void append(byte[] frame, int length, ByteBuffer staging) throws IOException {
-    int done = 0;
-    while (done < length) {
-      int part = Math.min(length - done, staging.capacity());
-      staging.clear().put(frame, done, part);
-      if (done + part == length && !file.isEncrypted()) {
-        padLastPage(position + done, staging);
+    int written = 0;
+    while (written < length) {
+      int chunkBytes = Math.min(length - written, staging.capacity());
+      staging.clear().put(frame, written, chunkBytes);
+      if (written + chunkBytes == length && !file.isEncrypted()) {
+        padLastPage(position + written, staging);
       }
-      file.write(staging.flip(), position + done);
-      done += part;
+      file.write(staging.flip(), position + written);
+      written += chunkBytes;
     }
     long end = position + length;
     if (end > allocated && length >= LARGE_FRAME_BYTES) {
@@ -199,12 +199,12 @@ final class Segment {
 
   /** Overwrites [from, to) with zeros. */
   void zero(long from, long to) throws IOException {
-    for (long at = from; at < to; ) {
+    for (long offset = from; offset < to; ) {
       ByteBuffer zeros = ZEROS.duplicate();
-      zeros.limit((int) Math.min(zeros.capacity(), to - at));
-      int part = zeros.remaining();
-      file.write(zeros, at);
-      at += part;
+      zeros.limit((int) Math.min(zeros.capacity(), to - offset));
+      int chunkBytes = zeros.remaining();
+      file.write(zeros, offset);
+      offset += chunkBytes;
     }
   }
 

@@ -35,28 +35,28 @@ final class SegmentDirectory {
   private static final String NEW_SEGMENT = "fresh.tmp";
 
   /** Enough for the files that a busy log frees and reuses between two purges. */
-  private static final int RECYCLED_MAX = 8;
+  private static final int MAX_RECYCLED_FILES = 8;
 
   /**
    * A recycled file is deleted once this many consecutive purges have each found at least two
    * unused files.
    */
-  static final int SPARE_PURGES = 8;
+  static final int IDLE_PURGES_BEFORE_SHRINK = 8;
 
   private final Path path;
   private final RaftLogConfig config;
   private final DirectoryLock lock;
-  private final MarkFile synced;
+  private final MarkFile syncedMark;
   private final @Nullable FileKeys keys;
   private final Deque<Path> recycled = new ConcurrentLinkedDeque<>();
-  private int sparePurges;
+  private int idlePurges;
 
   private SegmentDirectory(
       Path path, RaftLogConfig config, DirectoryLock lock, @Nullable FileKeys keys) {
     this.path = path;
     this.config = config;
     this.lock = lock;
-    this.synced = mark(path);
+    this.syncedMark = mark(path);
     this.keys = keys;
   }
 
@@ -72,7 +72,7 @@ final class SegmentDirectory {
       // Syncing a segment does not make the directory's own name durable.
       Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
     }
-    return new SegmentDirectory(path, config, DirectoryLock.take(path), keys);
+    return new SegmentDirectory(path, config, DirectoryLock.acquire(path), keys);
   }
 
   private static boolean hasSegments(Path path) throws IOException {
@@ -94,8 +94,8 @@ final class SegmentDirectory {
   }
 
   /** Returns the mark that holds the sequence of the last frame known to be durable. */
-  MarkFile synced() {
-    return synced;
+  MarkFile syncedMark() {
+    return syncedMark;
   }
 
   static boolean isSegment(String name) {
@@ -111,8 +111,8 @@ final class SegmentDirectory {
     return recycled.size();
   }
 
-  private int recycledMax() {
-    return config.recycle() ? RECYCLED_MAX : 0;
+  private int maxRecycledFiles() {
+    return config.recycle() ? MAX_RECYCLED_FILES : 0;
   }
 
   /** Opens the segments in ascending order and remembers the recycled files. */
@@ -157,21 +157,21 @@ final class SegmentDirectory {
 
   private Segment openSegment(long id) throws IOException {
     Path file = path.resolve(segmentName(id));
-    SegmentFile open = SegmentFile.open(file, keys);
+    SegmentFile segmentFile = SegmentFile.fileChannel(file, keys);
     try {
-      if (open.size() < Segment.HEADER_BYTES) {
+      if (segmentFile.size() < Segment.HEADER_BYTES) {
         throw Segment.corrupt(file, 0, "the file is too short for a header");
       }
       byte[] header = new byte[Segment.HEADER_BYTES];
-      open.read(header, 0);
+      segmentFile.read(header, 0);
       Segment.Header decoded = Segment.Header.decode(file, header);
       if (decoded.id() != id) {
         throw Segment.corrupt(
             file, 0, "file name does not match the header's segment ID " + decoded.id());
       }
-      return new Segment(file, open, decoded, config.targetFileSizeBytes());
+      return new Segment(file, segmentFile, decoded, config.targetFileSizeBytes());
     } catch (RuntimeException | IOException e) {
-      open.close();
+      segmentFile.close();
       throw e;
     }
   }
@@ -183,18 +183,18 @@ final class SegmentDirectory {
     if (recycled.isEmpty()) {
       Files.deleteIfExists(source);
     }
-    try (SegmentFile file = SegmentFile.begin(source, keys)) {
+    try (SegmentFile file = SegmentFile.create(source, keys)) {
       file.write(header.encode(), 0);
       file.force();
     }
     Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
     recycled.pollFirst();
     if (recycled.size() <= 1) {
-      sparePurges = 0;
+      idlePurges = 0;
     }
     Directories.force(path);
     return new Segment(
-        target, SegmentFile.open(target, keys), header, config.targetFileSizeBytes());
+        target, SegmentFile.fileChannel(target, keys), header, config.targetFileSizeBytes());
   }
 
   /**
@@ -207,7 +207,7 @@ final class SegmentDirectory {
     Path file = path.resolve(String.format(Locale.ROOT, "%020d.recycled", segment.id));
     Files.move(segment.path, file, StandardCopyOption.ATOMIC_MOVE);
     Directories.force(path);
-    if (recycled.size() >= recycledMax() || !isReusable(file)) {
+    if (recycled.size() >= maxRecycledFiles() || !isReusable(file)) {
       return file;
     }
     recycled.addLast(file);
@@ -220,10 +220,10 @@ final class SegmentDirectory {
    */
   @Nullable Path takeSurplus() {
     if (recycled.size() <= 1) {
-      sparePurges = 0;
+      idlePurges = 0;
       return null;
     }
-    return ++sparePurges >= SPARE_PURGES ? recycled.removeLast() : null;
+    return ++idlePurges >= IDLE_PURGES_BEFORE_SHRINK ? recycled.removeLast() : null;
   }
 
   /** Removes a recycled file from the pool, if there is one, for the caller to delete. */
@@ -232,7 +232,7 @@ final class SegmentDirectory {
   }
 
   void close() throws IOException {
-    synced.close();
+    syncedMark.close();
     lock.close();
   }
 
@@ -245,7 +245,7 @@ final class SegmentDirectory {
    * on is deleted, since it would keep plaintext entries on disk.
    */
   private void keepOrDelete(Path file) throws IOException {
-    if (recycled.size() < recycledMax()
+    if (recycled.size() < maxRecycledFiles()
         && isReusable(file)
         && FileKeys.isEncrypted(file) == (keys != null)) {
       recycled.addLast(file);
@@ -255,7 +255,7 @@ final class SegmentDirectory {
   }
 
   private boolean isReusable(Path file) throws IOException {
-    long contents = Files.size(file) - (keys == null ? 0 : FileKeys.PREFIX_BYTES);
-    return contents <= config.targetFileSizeBytes();
+    long contentBytes = Files.size(file) - (keys == null ? 0 : FileKeys.HEADER_BYTES);
+    return contentBytes <= config.targetFileSizeBytes();
   }
 }

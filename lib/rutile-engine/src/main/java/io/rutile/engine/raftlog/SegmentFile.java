@@ -22,34 +22,34 @@ import org.jspecify.annotations.Nullable;
  * encryption header.
  */
 final class SegmentFile implements Closeable {
-  private interface Work {
-    void on(FileChannel channel) throws IOException;
+  private interface ChannelOperation {
+    void run(FileChannel channel) throws IOException;
   }
 
   private final Path path;
   private volatile FileChannel channel;
   private final @Nullable FileCipher cipher;
-  private final long start;
+  private final long headerBytes;
   private boolean closed;
 
   private SegmentFile(
-      Path path, FileChannel channel, @Nullable FileKeys keys, byte @Nullable [] prefix) {
+      Path path, FileChannel channel, @Nullable FileKeys keys, byte @Nullable [] header) {
     this.path = path;
     this.channel = channel;
-    this.cipher = keys == null || prefix == null ? null : keys.cipher(prefix);
-    this.start = prefix == null ? 0 : prefix.length;
+    this.cipher = keys == null || header == null ? null : keys.cipher(header);
+    this.headerBytes = header == null ? 0 : header.length;
   }
 
   /** Opens an existing file for reading and writing. */
-  static SegmentFile open(Path path, @Nullable FileKeys keys) throws IOException {
+  static SegmentFile fileChannel(Path path, @Nullable FileKeys keys) throws IOException {
     FileChannel channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
-      byte[] prefix = null;
+      byte[] header = null;
       if (keys != null) {
-        prefix = new byte[FileKeys.PREFIX_BYTES];
-        fill(channel, prefix, 0);
+        header = new byte[FileKeys.HEADER_BYTES];
+        readFully(channel, header, 0);
       }
-      return new SegmentFile(path, channel, keys, prefix);
+      return new SegmentFile(path, channel, keys, header);
     } catch (RuntimeException | IOException e) {
       channel.close();
       throw e;
@@ -60,16 +60,16 @@ final class SegmentFile implements Closeable {
    * Opens or creates a file for new contents. Any old contents remain but must not be read: if
    * encrypted, they are garbage under the new header.
    */
-  static SegmentFile begin(Path path, @Nullable FileKeys keys) throws IOException {
+  static SegmentFile create(Path path, @Nullable FileKeys keys) throws IOException {
     FileChannel channel =
         FileChannel.open(
             path, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
     try {
-      byte[] prefix = keys == null ? null : keys.newPrefix();
-      if (prefix != null) {
-        put(channel, ByteBuffer.wrap(prefix), 0);
+      byte[] header = keys == null ? null : keys.newHeader();
+      if (header != null) {
+        writeFully(channel, ByteBuffer.wrap(header), 0);
       }
-      return new SegmentFile(path, channel, keys, prefix);
+      return new SegmentFile(path, channel, keys, header);
     } catch (RuntimeException | IOException e) {
       channel.close();
       throw e;
@@ -82,54 +82,54 @@ final class SegmentFile implements Closeable {
 
   long size() throws IOException {
     long[] size = new long[1];
-    uninterrupted(open -> size[0] = open.size());
-    return size[0] - start;
+    runUninterruptibly(fileChannel -> size[0] = fileChannel.size());
+    return size[0] - headerBytes;
   }
 
   /** Fills the whole array from that position. */
-  void read(byte[] into, long position) throws IOException {
-    uninterrupted(open -> fill(open, into, start + position));
+  void read(byte[] dest, long position) throws IOException {
+    runUninterruptibly(fileChannel -> readFully(fileChannel, dest, headerBytes + position));
     if (cipher != null) {
-      cipher.apply(start + position, into, 0, into.length);
+      cipher.apply(headerBytes + position, dest, 0, dest.length);
     }
   }
 
-  private static void fill(FileChannel channel, byte[] into, long position) throws IOException {
-    ByteBuffer buffer = ByteBuffer.wrap(into);
+  private static void readFully(FileChannel channel, byte[] dest, long position) throws IOException {
+    ByteBuffer buffer = ByteBuffer.wrap(dest);
     while (buffer.hasRemaining()) {
       if (channel.read(buffer, position + buffer.position()) < 0) {
-        throw new EOFException("unexpected end of file before offset " + (position + into.length));
+        throw new EOFException("unexpected end of file before offset " + (position + dest.length));
       }
     }
   }
 
   /** Writes all that remains in the buffer, whose position is undefined afterwards. */
-  void write(ByteBuffer from, long position) throws IOException {
-    ByteBuffer bytes = cipher == null ? from : encrypted(cipher, from, start + position);
+  void write(ByteBuffer source, long position) throws IOException {
+    ByteBuffer bytes = cipher == null ? source : encrypt(cipher, source, headerBytes + position);
     int first = bytes.position();
-    uninterrupted(open -> {
+    runUninterruptibly(fileChannel -> {
       bytes.position(first);
-      put(open, bytes, start + position);
+      writeFully(fileChannel, bytes, headerBytes + position);
     });
   }
 
-  private static void put(FileChannel channel, ByteBuffer from, long position) throws IOException {
-    int first = from.position();
-    while (from.hasRemaining()) {
-      channel.write(from, position + from.position() - first);
+  private static void writeFully(FileChannel channel, ByteBuffer source, long position) throws IOException {
+    int first = source.position();
+    while (source.hasRemaining()) {
+      channel.write(source, position + source.position() - first);
     }
   }
 
-  private static ByteBuffer encrypted(FileCipher cipher, ByteBuffer from, long position) {
-    byte[] bytes = new byte[from.remaining()];
-    from.get(bytes);
+  private static ByteBuffer encrypt(FileCipher cipher, ByteBuffer source, long position) {
+    byte[] bytes = new byte[source.remaining()];
+    source.get(bytes);
     cipher.apply(position, bytes, 0, bytes.length);
     return ByteBuffer.wrap(bytes);
   }
 
   /** Syncs the contents with fdatasync. */
   void force() throws IOException {
-    uninterrupted(open -> open.force(false));
+    runUninterruptibly(fileChannel -> fileChannel.force(false));
   }
 
   @Override
@@ -138,19 +138,19 @@ final class SegmentFile implements Closeable {
     channel.close();
   }
 
-  private void uninterrupted(Work work) throws IOException {
+  private void runUninterruptibly(ChannelOperation operation) throws IOException {
     boolean interrupted = false;
     try {
       while (true) {
-        FileChannel open = channel;
+        FileChannel fileChannel = channel;
         try {
-          work.on(open);
+          operation.run(fileChannel);
           return;
         } catch (ClosedByInterruptException e) {
           interrupted |= Thread.interrupted();
-          reopen(open);
+          reopen(fileChannel);
         } catch (ClosedChannelException e) {
-          reopen(open);
+          reopen(fileChannel);
         }
       }
     } finally {
@@ -160,11 +160,11 @@ final class SegmentFile implements Closeable {
     }
   }
 
-  private synchronized void reopen(FileChannel seen) throws IOException {
+  private synchronized void reopen(FileChannel closedChannel) throws IOException {
     if (closed) {
       throw new ClosedChannelException();
     }
-    if (channel == seen) {
+    if (channel == closedChannel) {
       channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
   }

@@ -56,14 +56,14 @@ public final class SegmentRaftLog implements RaftLog {
   private final EntryCompressor compressor;
 
   private final ReentrantLock writeLock = new ReentrantLock();
-  private final ByteBuffer staging = Segment.newStaging();
-  private final BatchCheck check = new BatchCheck(this::copyRange);
+  private final ByteBuffer staging = Segment.newStagingBuffer();
+  private final BatchCheck batchCheck = new BatchCheck(this::copyRange);
   private final ChangeApplier applier = new ChangeApplier(groups, this::addLiveBytes, this::onTrim);
   private Segment active;
   private long lastSequence;
   private long durableSequence;
   private long durablePosition;
-  private long lowestNeeded;
+  private long minNeededSegmentId;
   private volatile @Nullable Throwable failure;
 
   private SegmentRaftLog(SegmentDirectory directory, RaftLogConfig config) throws IOException {
@@ -76,10 +76,10 @@ public final class SegmentRaftLog implements RaftLog {
       recovery.replay(opened);
       groups.putAll(recovery.groups());
       lastSequence = recovery.lastSequence();
-      lowestNeeded = recovery.lowestNeeded();
+      minNeededSegmentId = recovery.minNeededSegmentId();
       if (opened.isEmpty()) {
-        lowestNeeded = 1;
-        opened.add(directory.create(new Segment.Header(Segment.PLAIN_FORMAT, 1, 1, lowestNeeded)));
+        minNeededSegmentId = 1;
+        opened.add(directory.create(new Segment.Header(Segment.PLAIN_FORMAT, 1, 1, minNeededSegmentId)));
       }
       compressor = new EntryCompressor(config.compressionThresholdBytes());
     } catch (RuntimeException | IOException e) {
@@ -89,7 +89,7 @@ public final class SegmentRaftLog implements RaftLog {
       throw e;
     }
     durableSequence = lastSequence;
-    directory.synced().write(durableSequence);
+    directory.syncedMark().write(durableSequence);
     opened.forEach(segment -> segments.put(segment.id, segment));
     active = opened.getLast();
     durablePosition = active.position();
@@ -121,7 +121,7 @@ public final class SegmentRaftLog implements RaftLog {
         throw e;
       }
     } catch (IOException e) {
-      throw translated(path + ": failed to open the Raft log", e);
+      throw toEngineException(path + ": failed to open the Raft log", e);
     }
   }
 
@@ -130,7 +130,7 @@ public final class SegmentRaftLog implements RaftLog {
     try {
       return SegmentDirectory.hasLog(path);
     } catch (IOException e) {
-      throw translated(path + ": failed to list the Raft log", e);
+      throw toEngineException(path + ": failed to list the Raft log", e);
     }
   }
 
@@ -224,7 +224,7 @@ public final class SegmentRaftLog implements RaftLog {
     writeLock.lock();
     try {
       requireUsable();
-      check.check(changes);
+      batchCheck.check(changes);
       commit(changes, sync);
     } finally {
       writeLock.unlock();
@@ -238,7 +238,7 @@ public final class SegmentRaftLog implements RaftLog {
   public long usedBytes() {
     int slot = enter();
     try {
-      return sumPositions();
+      return totalSegmentBytes();
     } finally {
       gate.exit(slot);
     }
@@ -248,29 +248,29 @@ public final class SegmentRaftLog implements RaftLog {
    * Statistics of the log; approximate during concurrent writes.
    *
    * @param files the segments in use
-   * @param spareFiles the recycled files that await reuse
+   * @param recycledFiles the recycled files that await reuse
    * @param entries the entries of all groups
    */
-  public record Contents(int files, int spareFiles, long entries) {}
+  public record Stats(int files, int recycledFiles, long entries) {}
 
-  public Contents contents() {
+  public Stats stats() {
     int slot = enter();
     try {
       long entries = 0;
       for (GroupIndex group : groups.values()) {
         entries += Math.max(0, group.last() - group.first() + 1);
       }
-      return new Contents(segments.size(), directory.recycledCount(), entries);
+      return new Stats(segments.size(), directory.recycledCount(), entries);
     } finally {
       gate.exit(slot);
     }
   }
 
   @Override
-  public void purge(long maxBytes, LongConsumer laggard) {
+  public void purge(long maxBytes, LongConsumer onLaggingGroup) {
     int slot = enter();
     try {
-      purger.purge(maxBytes, laggard);
+      purger.purge(maxBytes, onLaggingGroup);
     } finally {
       gate.exit(slot);
     }
@@ -286,14 +286,14 @@ public final class SegmentRaftLog implements RaftLog {
     try {
       if (failure == null && durableSequence < lastSequence) {
         active.force();
-        directory.synced().write(lastSequence);
+        directory.syncedMark().write(lastSequence);
       }
       for (Segment segment : segments.values()) {
         segment.close();
       }
       directory.close();
     } catch (IOException e) {
-      throw translated(directory.path() + ": failed to close the raft log", e);
+      throw toEngineException(directory.path() + ": failed to close the raft log", e);
     } finally {
       writeLock.unlock();
     }
@@ -338,7 +338,7 @@ public final class SegmentRaftLog implements RaftLog {
     return segments.headMap(active.id).values();
   }
 
-  long sumPositions() {
+  long totalSegmentBytes() {
     long bytes = 0;
     for (Segment segment : segments.values()) {
       bytes += segment.position();
@@ -380,7 +380,7 @@ public final class SegmentRaftLog implements RaftLog {
         throw failedWrite(e);
       }
       lastSequence++;
-      applier.at(active.id, (int) offset);
+      applier.setFrameLocation(active.id, (int) offset);
     }
     if (sync) {
       sync();
@@ -420,7 +420,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
     durableSequence = lastSequence;
     durablePosition = active.position();
-    directory.synced().write(durableSequence);
+    directory.syncedMark().write(durableSequence);
   }
 
   /**
@@ -432,7 +432,7 @@ public final class SegmentRaftLog implements RaftLog {
     int format = compressor.isEnabled() ? active.formatVersion : Segment.PLAIN_FORMAT;
     Segment.Header header =
         new Segment.Header(
-            Math.max(format, first.formatVersion()), active.id + 1, lastSequence + 1, lowestNeeded);
+            Math.max(format, first.formatVersion()), active.id + 1, lastSequence + 1, minNeededSegmentId);
     try {
       active = directory.create(header);
     } catch (IOException e) {
@@ -445,12 +445,12 @@ public final class SegmentRaftLog implements RaftLog {
   private void addLiveBytes(long segmentId, long delta) {
     Segment segment = segmentId == active.id ? active : segments.get(segmentId);
     if (segment != null) {
-      segment.addLive(delta);
+      segment.addLiveBytes(delta);
     }
   }
 
   private void onTrim(long segmentId) {
-    lowestNeeded = Math.max(lowestNeeded, segmentId);
+    minNeededSegmentId = Math.max(minNeededSegmentId, segmentId);
   }
 
   private void copyRange(long groupId, LogRange target) {
@@ -471,18 +471,18 @@ public final class SegmentRaftLog implements RaftLog {
 
   private RutileException failedWrite(IOException e) {
     return NoSpace.isCauseOf(e)
-        ? translated(directory.path() + ": failed to extend the raft log", e)
+        ? toEngineException(directory.path() + ": failed to extend the raft log", e)
         : fatal(e);
   }
 
   private RutileException fatal(IOException e) {
     failure = e;
-    return translated(directory.path() + ": the raft log failed and is closed", e);
+    return toEngineException(directory.path() + ": the raft log failed and is closed", e);
   }
 
-  static EngineException translated(String what, IOException e) {
+  static EngineException toEngineException(String message, IOException e) {
     EngineException.Kind kind =
         NoSpace.isCauseOf(e) ? EngineException.Kind.NO_SPACE : EngineException.Kind.IO;
-    return new EngineException(kind, what + ": " + Causes.describe(e), e);
+    return new EngineException(kind, message + ": " + Causes.describe(e), e);
   }
 }

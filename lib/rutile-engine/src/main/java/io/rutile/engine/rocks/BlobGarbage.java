@@ -18,34 +18,34 @@ final class BlobGarbage {
   static final double AGE_CUTOFF = 0.25;
 
   private final RocksDB database;
-  private final ColumnFamilyHandle[] families;
-  private final Set<Cf> widened = EnumSet.noneOf(Cf.class);
+  private final ColumnFamilyHandle[] cfHandles;
+  private final Set<Cf> cfsWithFullGc = EnumSet.noneOf(Cf.class);
 
-  BlobGarbage(RocksDB database, ColumnFamilyHandle[] families) {
+  BlobGarbage(RocksDB database, ColumnFamilyHandle[] cfHandles) {
     this.database = database;
-    this.families = families;
+    this.cfHandles = cfHandles;
   }
 
   /**
    * Updates each CF's blob GC age cutoff to suit its garbage ratio. Changing the option makes
    * RocksDB schedule the resulting compactions.
    */
-  synchronized void review(RocksConfig config) throws RocksDBException {
+  synchronized void updateAgeCutoff(RocksConfig config) throws RocksDBException {
     for (Cf cf : Cf.values()) {
-      ColumnFamilyHandle family = families[cf.ordinal()];
-      long garbage = database.getLongProperty(family, "rocksdb.live-blob-file-garbage-size");
-      long total = database.getLongProperty(family, "rocksdb.live-blob-file-size");
-      boolean wasteful = garbage > config.of(cf).titan().discardableRatio() * total;
-      if (wasteful != widened.contains(cf)) {
+      ColumnFamilyHandle handle = cfHandles[cf.ordinal()];
+      long garbage = database.getLongProperty(handle, "rocksdb.live-blob-file-garbage-size");
+      long total = database.getLongProperty(handle, "rocksdb.live-blob-file-size");
+      boolean tooMuchGarbage = garbage > config.of(cf).titan().discardableRatio() * total;
+      if (tooMuchGarbage != cfsWithFullGc.contains(cf)) {
         database.setOptions(
-            family,
+            handle,
             MutableColumnFamilyOptions.builder()
-                .setBlobGarbageCollectionAgeCutoff(wasteful ? 1 : AGE_CUTOFF)
+                .setBlobGarbageCollectionAgeCutoff(tooMuchGarbage ? 1 : AGE_CUTOFF)
                 .build());
-        if (wasteful) {
-          widened.add(cf);
+        if (tooMuchGarbage) {
+          cfsWithFullGc.add(cf);
         } else {
-          widened.remove(cf);
+          cfsWithFullGc.remove(cf);
         }
       }
     }

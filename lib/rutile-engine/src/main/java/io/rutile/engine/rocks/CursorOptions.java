@@ -13,13 +13,13 @@ import org.rocksdb.Snapshot;
 /** An iterator's read options and the bounds that they point to. All must outlive the iterator. */
 final class CursorOptions {
   /** How a cursor is used. */
-  enum Use {
+  enum Kind {
     /** Scans a range, skipping any number of deleted entries. */
     RANGE,
     /** Like {@link #RANGE}, but reused for one range after another. */
     POOLED_RANGE,
     /** Unbounded; a move gives up if it would skip many deleted entries. */
-    NEARBY,
+    PREFIX,
     /** Stays within the row of its seek target, and consults Bloom filters. */
     ROW
   }
@@ -28,10 +28,10 @@ final class CursorOptions {
    * The number of deleted entries that a move may skip. Beyond that, it is cheaper to create a
    * cursor bounded by the key.
    */
-  private static final int NEARBY_SKIPPED_MAX = Threshold.of(64);
+  private static final int MAX_SKIPPED_KEYS = Threshold.of(64);
 
-  private final org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
-  private final List<AutoCloseable> parts = new ArrayList<>(3);
+  private final org.rocksdb.ReadOptions readOptions = new org.rocksdb.ReadOptions();
+  private final List<AutoCloseable> resources = new ArrayList<>(3);
   private @Nullable IteratorBounds bounds;
 
   /**
@@ -40,43 +40,43 @@ final class CursorOptions {
    * @param snapshot the snapshot to read, or null for the current state
    */
   CursorOptions(
-      byte[] lower, byte[] upper, ReadOptions options, @Nullable Snapshot snapshot, Use use) {
-    parts.add(reads);
-    reads.setFillCache(options.fillCache());
+      byte[] lower, byte[] upper, ReadOptions options, @Nullable Snapshot snapshot, Kind kind) {
+    resources.add(readOptions);
+    readOptions.setFillCache(options.fillCache());
     boolean cacheOnly = CacheOnlyReads.isActive();
     if (cacheOnly) {
-      reads.setReadTier(ReadTier.BLOCK_CACHE_TIER);
+      readOptions.setReadTier(ReadTier.BLOCK_CACHE_TIER);
     }
-    if (use == Use.NEARBY || cacheOnly) {
-      reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
+    if (kind == Kind.PREFIX || cacheOnly) {
+      readOptions.setMaxSkippableInternalKeys(MAX_SKIPPED_KEYS);
     }
     // Set the seek mode per cursor. RocksDB's prefix_seek_opt_in_only would force total order on
     // row cursors too, which would then read the first block of the level's next file whenever a
     // filter excludes a file.
-    reads.setTotalOrderSeek(use != Use.ROW).setPrefixSameAsStart(use == Use.ROW);
+    readOptions.setTotalOrderSeek(kind != Kind.ROW).setPrefixSameAsStart(kind == Kind.ROW);
     if (snapshot != null) {
-      reads.setSnapshot(snapshot);
+      readOptions.setSnapshot(snapshot);
     }
     if (options.readaheadBytes() > 0) {
-      reads.setReadaheadSize(options.readaheadBytes());
+      readOptions.setReadaheadSize(options.readaheadBytes());
     }
-    if (use == Use.POOLED_RANGE) {
-      bounds = new IteratorBounds(reads);
-      parts.add(bounds);
+    if (kind == Kind.POOLED_RANGE) {
+      bounds = new IteratorBounds(readOptions);
+      resources.add(bounds);
       bounds.set(lower, upper);
       return;
     }
     if (lower.length > 0) {
-      reads.setIterateLowerBound(bound(lower));
+      readOptions.setIterateLowerBound(bound(lower));
     }
     if (upper.length > 0) {
-      reads.setIterateUpperBound(bound(upper));
+      readOptions.setIterateUpperBound(bound(upper));
     }
   }
 
   private Slice bound(byte[] key) {
     Slice bound = new Slice(key);
-    parts.add(bound);
+    resources.add(bound);
     return bound;
   }
 
@@ -85,12 +85,12 @@ final class CursorOptions {
     return bounds;
   }
 
-  org.rocksdb.ReadOptions reads() {
-    return reads;
+  org.rocksdb.ReadOptions readOptions() {
+    return readOptions;
   }
 
   /** The objects to free after the iterator, in this order. */
-  List<AutoCloseable> parts() {
-    return parts;
+  List<AutoCloseable> resources() {
+    return resources;
   }
 }

@@ -29,7 +29,7 @@ import org.rocksdb.ColumnFamilyHandle;
  */
 final class DeletedSpace {
   /** A range is worth compacting when this fraction of its entries is deleted. */
-  private static final double DELETED_SHARE = 0.2;
+  private static final double MIN_DELETED_FRACTION = 0.2;
 
   /**
    * The compaction must also free this many bytes, or remove this many tombstones, which slow down
@@ -43,13 +43,13 @@ final class DeletedSpace {
    * The number of files that a pass evaluates in each CF. Those with the most tombstones are
    * chosen.
    */
-  private static final int CANDIDATES = 256;
+  private static final int MAX_CANDIDATES = 256;
 
-  private static final int MAX_NOTED = 4096;
+  private static final int MAX_QUEUED_RANGES = 4096;
 
   record Span(Cf cf, byte[] start, byte[] end) {
-    SparseRange sparse(double deletedShare) {
-      return new SparseRange(cf, new KeyRange(start, end), deletedShare);
+    SparseRange toSparseRange(double deletedFraction) {
+      return new SparseRange(cf, new KeyRange(start, end), deletedFraction);
     }
   }
 
@@ -58,16 +58,16 @@ final class DeletedSpace {
   private record Garbage(Sst file, SparseRange range, double bytes) {}
 
   private final SstCatalog catalog;
-  private final ColumnFamilyHandle[] families;
+  private final ColumnFamilyHandle[] cfHandles;
   private final RangeEstimates estimates;
-  private final Queue<Span> deletedRanges = new LinkedBlockingQueue<>(MAX_NOTED);
+  private final Queue<Span> deletedRanges = new LinkedBlockingQueue<>(MAX_QUEUED_RANGES);
 
   /** The remaining ranges of the current pass; null between passes. Guarded by {@code this}. */
   private @Nullable Iterator<Garbage> pass;
 
-  DeletedSpace(SstCatalog catalog, ColumnFamilyHandle[] families, RangeEstimates estimates) {
+  DeletedSpace(SstCatalog catalog, ColumnFamilyHandle[] cfHandles, RangeEstimates estimates) {
     this.catalog = catalog;
-    this.families = families;
+    this.cfHandles = cfHandles;
     this.estimates = estimates;
   }
 
@@ -82,14 +82,14 @@ final class DeletedSpace {
    * Returns the next range that is worth compacting, most garbage first. Each pass lists the files
    * once, and ends by returning empty.
    */
-  synchronized Optional<SparseRange> worst() {
+  synchronized Optional<SparseRange> nextRange() {
     for (Span range = deletedRanges.poll(); range != null; range = deletedRanges.poll()) {
       if (fileBytes(range) >= MIN_BYTES) {
-        return Optional.of(range.sparse(1));
+        return Optional.of(range.toSparseRange(1));
       }
     }
     if (pass == null) {
-      pass = survey();
+      pass = findGarbage();
     }
     while (pass.hasNext()) {
       Garbage garbage = pass.next();
@@ -101,18 +101,18 @@ final class DeletedSpace {
     return Optional.empty();
   }
 
-  private Iterator<Garbage> survey() {
+  private Iterator<Garbage> findGarbage() {
     List<Garbage> found = new ArrayList<>();
     for (Cf cf : Cf.data()) {
       // RocksDB drops the tombstones of the last level by itself.
-      List<Candidate> upper =
-          catalog.upperLevels(families[cf.ordinal()]).stream().map(this::candidate).toList();
-      upper.stream()
+      List<Candidate> upperLevelFiles =
+          catalog.upperLevelFiles(cfHandles[cf.ordinal()]).stream().map(this::candidate).toList();
+      upperLevelFiles.stream()
           .filter(candidate -> candidate.tombstones() > 0)
           .sorted(Comparator.comparingLong(Candidate::tombstones).reversed())
-          .limit(CANDIDATES)
-          .filter(candidate -> candidate.tombstones() >= DELETED_SHARE * puts(candidate, upper))
-          .forEach(candidate -> weigh(cf, candidate).ifPresent(found::add));
+          .limit(MAX_CANDIDATES)
+          .filter(candidate -> candidate.tombstones() >= MIN_DELETED_FRACTION * puts(candidate, upperLevelFiles))
+          .forEach(candidate -> estimateGarbage(cf, candidate).ifPresent(found::add));
     }
     found.sort(Comparator.comparingDouble(Garbage::bytes).reversed());
     return found.iterator();
@@ -125,36 +125,36 @@ final class DeletedSpace {
 
   /**
    * A lower bound on the number of entries in a file's key range, computed from files that are
-   * already listed. This is a cheap filter before {@link #weigh}, which lists the whole range under
+   * already listed. This is a cheap filter before {@link #estimateGarbage}, which lists the whole range under
    * RocksDB's mutex. For an L0 file, that range covers nearly every file.
    */
-  private static long puts(Candidate wide, List<Candidate> listed) {
-    byte[] start = wide.file().smallest();
-    byte[] end = Bytes.next(wide.file().largest());
-    return listed.stream()
+  private static long puts(Candidate candidate, List<Candidate> listedFiles) {
+    byte[] start = candidate.file().smallest();
+    byte[] end = Bytes.next(candidate.file().largest());
+    return listedFiles.stream()
         .filter(other -> other.file().isWithin(start, end))
         .mapToLong(Candidate::puts)
         .sum();
   }
 
-  private Optional<Garbage> weigh(Cf cf, Candidate candidate) {
+  private Optional<Garbage> estimateGarbage(Cf cf, Candidate candidate) {
     Sst file = candidate.file();
     Span span = new Span(cf, file.smallest(), Bytes.next(file.largest()));
-    long entries = estimates.keys(families[cf.ordinal()], span.start(), span.end());
-    double share = Math.min(1, candidate.tombstones() / (double) Math.max(1, entries));
-    double bytes = share * fileBytes(span);
-    return share >= DELETED_SHARE
+    long entries = estimates.keys(cfHandles[cf.ordinal()], span.start(), span.end());
+    double fraction = Math.min(1, candidate.tombstones() / (double) Math.max(1, entries));
+    double bytes = fraction * fileBytes(span);
+    return fraction >= MIN_DELETED_FRACTION
             && (bytes >= MIN_BYTES || candidate.tombstones() >= MIN_TOMBSTONES)
-        ? Optional.of(new Garbage(file, span.sparse(share), bytes))
+        ? Optional.of(new Garbage(file, span.toSparseRange(fraction), bytes))
         : Optional.empty();
   }
 
   private boolean stillExists(Garbage garbage) {
     Sst file = garbage.file();
-    return catalog.contains(families[garbage.range().cf().ordinal()], file.name(), file.smallest());
+    return catalog.contains(cfHandles[garbage.range().cf().ordinal()], file.name(), file.smallest());
   }
 
   private long fileBytes(Span span) {
-    return estimates.fileBytes(families[span.cf().ordinal()], span.start(), span.end());
+    return estimates.fileBytes(cfHandles[span.cf().ordinal()], span.start(), span.end());
   }
 }

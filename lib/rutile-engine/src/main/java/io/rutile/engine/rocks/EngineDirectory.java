@@ -60,7 +60,7 @@ public final class EngineDirectory {
    *
    * @param directory the directory of an engine whose {@link #CURRENT} file is encrypted
    */
-  public static void requireRightKeys(Path directory, FileKeys keys) throws IOException {
+  public static void verifyKeys(Path directory, FileKeys keys) throws IOException {
     String expected = "MANIFEST-";
     Path current = directory.resolve(CURRENT);
     try (InputStream in = new EncryptedFiles(keys).read(current)) {

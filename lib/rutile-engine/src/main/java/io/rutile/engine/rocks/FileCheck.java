@@ -32,7 +32,7 @@ import org.rocksdb.SstFileReader;
 /** Verifies an engine's data files one by one, even if the engine cannot be opened. */
 public final class FileCheck {
   /** RocksDB's minimum; listing the files needs none of them open. */
-  private static final int OPEN_FILES = 20;
+  private static final int MAX_OPEN_FILES = 20;
 
   private FileCheck() {}
 
@@ -95,19 +95,19 @@ public final class FileCheck {
       throws RocksDBException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     // A read-only open crashes if the MANIFEST tracks WAL files and the options do not.
-    try (DBOptions options = RocksOptions.emptyDatabase();
-        ColumnFamilyOptions family = new ColumnFamilyOptions()) {
+    try (DBOptions options = RocksOptions.baseDbOptions();
+        ColumnFamilyOptions cfOptions = new ColumnFamilyOptions()) {
       if (environment != null) {
-        environment.useFor(options);
+        environment.applyTo(options);
       }
-      options.setParanoidChecks(false).setMaxOpenFiles(OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
-      List<ColumnFamilyDescriptor> families = new ArrayList<>();
+      options.setParanoidChecks(false).setMaxOpenFiles(MAX_OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
+      List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
       for (Cf cf : Cf.values()) {
-        families.add(
-            new ColumnFamilyDescriptor(cf.wireName().getBytes(StandardCharsets.UTF_8), family));
+        descriptors.add(
+            new ColumnFamilyDescriptor(cf.wireName().getBytes(StandardCharsets.UTF_8), cfOptions));
       }
       try (RocksDB database =
-          RocksDB.openReadOnly(options, directory.toString(), families, handles)) {
+          RocksDB.openReadOnly(options, directory.toString(), descriptors, handles)) {
         try {
           return database.getLiveFiles(false).files.stream()
               .map(name -> Path.of(directory.toString(), name))

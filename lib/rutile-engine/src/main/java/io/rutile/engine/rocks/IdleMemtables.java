@@ -18,32 +18,32 @@ final class IdleMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(IdleMemtables.class);
 
   /** The minimum size of an idle memtable that is worth flushing. */
-  static final long BYTES_MIN = 16L << 20;
+  static final long MIN_FLUSH_BYTES = 16L << 20;
 
   /** A memtable is idle if it changes by at most 1% over this many checks. */
   static final int IDLE_CHECKS = 10;
 
   /** The minimum WAL size that justifies flushing every column family. */
-  static final long WAL_BYTES_MIN = 64L << 20;
+  static final long MIN_WAL_BYTES = 64L << 20;
 
   /** The engine is idle if a period of {@link #IDLE_CHECKS} adds at most 1/20 of the WAL's size. */
-  private static final int WAL_IDLE_SHARE = 20;
+  private static final int WAL_IDLE_DIVISOR = 20;
 
   private final RocksDB database;
-  private final ColumnFamilyHandle[] families;
-  private final long[] entriesBefore;
-  private final int[] quietChecks;
+  private final ColumnFamilyHandle[] cfHandles;
+  private final long[] previousEntries;
+  private final int[] idleChecks;
   private final LongAdder writtenBytes = new LongAdder();
   private final long maxWalBytes;
   private long walBytes;
   private long checks;
 
-  IdleMemtables(RocksDB database, ColumnFamilyHandle[] families, long maxWalBytes) {
+  IdleMemtables(RocksDB database, ColumnFamilyHandle[] cfHandles, long maxWalBytes) {
     this.maxWalBytes = maxWalBytes;
     this.database = database;
-    this.families = families;
-    this.entriesBefore = new long[families.length];
-    this.quietChecks = new int[families.length];
+    this.cfHandles = cfHandles;
+    this.previousEntries = new long[cfHandles.length];
+    this.idleChecks = new int[cfHandles.length];
   }
 
   /** Counts a write. May be called from any thread. */
@@ -52,33 +52,33 @@ final class IdleMemtables {
   }
 
   synchronized void check() throws RocksDBException {
-    flushIdleFamilies();
+    flushIdleCfs();
     if (++checks % IDLE_CHECKS == 0) {
-      releaseWal();
+      flushAllIfIdle();
     }
   }
 
-  private void releaseWal() {
-    long recent = writtenBytes.sumThenReset();
-    walBytes = Math.min(walBytes + recent, maxWalBytes);
-    if (walBytes >= WAL_BYTES_MIN && recent <= walBytes / WAL_IDLE_SHARE) {
+  private void flushAllIfIdle() {
+    long recentBytes = writtenBytes.sumThenReset();
+    walBytes = Math.min(walBytes + recentBytes, maxWalBytes);
+    if (walBytes >= MIN_WAL_BYTES && recentBytes <= walBytes / WAL_IDLE_DIVISOR) {
       walBytes = 0;
-      for (ColumnFamilyHandle family : families) {
-        beginFlush(family);
+      for (ColumnFamilyHandle handle : cfHandles) {
+        beginFlush(handle);
       }
     }
   }
 
-  private void flushIdleFamilies() throws RocksDBException {
-    for (int i = 0; i < families.length; i++) {
-      long entries = database.getLongProperty(families[i], "rocksdb.num-entries-active-mem-table");
-      if (Math.abs(entries - entriesBefore[i]) > entries / 100) {
-        entriesBefore[i] = entries;
-        quietChecks[i] = 0;
-      } else if (++quietChecks[i] == IDLE_CHECKS
+  private void flushIdleCfs() throws RocksDBException {
+    for (int i = 0; i < cfHandles.length; i++) {
+      long entries = database.getLongProperty(cfHandles[i], "rocksdb.num-entries-active-mem-table");
+      if (Math.abs(entries - previousEntries[i]) > entries / 100) {
+        previousEntries[i] = entries;
+        idleChecks[i] = 0;
+      } else if (++idleChecks[i] == IDLE_CHECKS
           && entries > 0
-          && bytesAtStake(families[i]) >= BYTES_MIN) {
-        beginFlush(families[i]);
+          && reclaimableBytes(cfHandles[i]) >= MIN_FLUSH_BYTES) {
+        beginFlush(cfHandles[i]);
       }
     }
   }
@@ -87,18 +87,18 @@ final class IdleMemtables {
    * Estimates the bytes that a flush would eventually free: the memtable's size, plus the mean
    * on-disk entry size for each of its tombstones.
    */
-  private double bytesAtStake(ColumnFamilyHandle family) throws RocksDBException {
-    long tombstones = database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table");
-    long live = database.getLongProperty(family, "rocksdb.estimate-num-keys");
-    long fileBytes = RangeEstimates.allFileBytes(database, family);
-    return database.getLongProperty(family, "rocksdb.cur-size-active-mem-table")
+  private double reclaimableBytes(ColumnFamilyHandle handle) throws RocksDBException {
+    long tombstones = database.getLongProperty(handle, "rocksdb.num-deletes-active-mem-table");
+    long live = database.getLongProperty(handle, "rocksdb.estimate-num-keys");
+    long fileBytes = RangeEstimates.allFileBytes(database, handle);
+    return database.getLongProperty(handle, "rocksdb.cur-size-active-mem-table")
         + fileBytes * (tombstones / (double) Math.max(1, live + tombstones));
   }
 
-  private void beginFlush(ColumnFamilyHandle family) {
+  private void beginFlush(ColumnFamilyHandle handle) {
     try (FlushOptions options =
         new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
-      database.flush(options, family);
+      database.flush(options, handle);
     } catch (RocksDBException e) {
       LOG.atInfo().addKeyValue("err", e.getMessage()).log("failed to flush an idle memtable");
     }

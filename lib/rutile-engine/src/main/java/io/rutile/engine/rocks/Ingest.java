@@ -16,7 +16,7 @@ import org.rocksdb.RocksDBException;
  * blocking flush. If one is needed, this class flushes while writes continue, and retries. RocksDB
  * does a blocking flush only if the range was written to again in between.
  */
-record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, boolean move) {
+record Ingest(RocksDB database, ColumnFamilyHandle cfHandle, List<String> files, boolean move) {
 
   /**
    * Ingests the files. Call within the engine's gate. A failure leaves the files where they were.
@@ -30,7 +30,7 @@ record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, b
       }
       try (FlushOptions options =
           new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
-        database.flush(options, family);
+        database.flush(options, cfHandle);
       }
       attempt(/* blockingFlush= */ true);
     }
@@ -41,7 +41,7 @@ record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, b
       options.setMoveFiles(move);
       options.setAllowBlockingFlush(blockingFlush);
       options.setWriteGlobalSeqno(false); // the file may have other hard links
-      database.ingestExternalFile(family, files, options);
+      database.ingestExternalFile(cfHandle, files, options);
     }
   }
 }

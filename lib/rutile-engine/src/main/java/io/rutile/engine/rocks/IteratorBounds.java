@@ -11,13 +11,13 @@ import org.rocksdb.ReadOptions;
  * them, and allows them to change before a seek. Owned by the iterator, and freed after it.
  */
 final class IteratorBounds implements AutoCloseable {
-  static final int KEY_BYTES_MAX = Threshold.of(256);
+  static final int MAX_KEY_BYTES = Threshold.of(256);
 
   private final OffHeapBuffer keys = new OffHeapBuffer();
-  private final long lowerAddress = keys.reserve(2 * KEY_BYTES_MAX);
-  private final long upperAddress = lowerAddress + KEY_BYTES_MAX;
-  private final DirectSlice lower = new DirectSlice(OffHeap.view(lowerAddress, KEY_BYTES_MAX), 0);
-  private final DirectSlice upper = new DirectSlice(OffHeap.view(upperAddress, KEY_BYTES_MAX), 0);
+  private final long lowerAddress = keys.reserve(2 * MAX_KEY_BYTES);
+  private final long upperAddress = lowerAddress + MAX_KEY_BYTES;
+  private final DirectSlice lower = new DirectSlice(OffHeap.view(lowerAddress, MAX_KEY_BYTES), 0);
+  private final DirectSlice upper = new DirectSlice(OffHeap.view(upperAddress, MAX_KEY_BYTES), 0);
   private int lowerLength;
   private int upperLength;
 
@@ -29,13 +29,13 @@ final class IteratorBounds implements AutoCloseable {
    * Whether these bounds can be stored. A range without an upper bound cannot, because that would
    * need a null pointer.
    */
-  static boolean fit(byte[] from, byte[] to) {
-    return to.length > 0 && Math.max(from.length, to.length) <= KEY_BYTES_MAX;
+  static boolean canHold(byte[] from, byte[] to) {
+    return to.length > 0 && Math.max(from.length, to.length) <= MAX_KEY_BYTES;
   }
 
   /** Replaces the bounds. The iterator's next move must be a seek. */
   void set(byte[] from, byte[] to) {
-    if (!fit(from, to)) {
+    if (!canHold(from, to)) {
       throw new IllegalArgumentException("the bounds do not fit a pooled iterator");
     }
     OffHeap.copyFrom(from, lowerAddress);

@@ -18,20 +18,20 @@ import org.rocksdb.RocksDBException;
 final class KeyLookups {
   private final String name;
   private final RocksDB database;
-  private final ColumnFamilyHandle[] families;
+  private final ColumnFamilyHandle[] cfHandles;
 
-  KeyLookups(String name, RocksDB database, ColumnFamilyHandle[] families) {
+  KeyLookups(String name, RocksDB database, ColumnFamilyHandle[] cfHandles) {
     this.name = name;
     this.database = database;
-    this.families = families;
+    this.cfHandles = cfHandles;
   }
 
   byte @Nullable [] read(Cf cf, PointReads reads, byte[] key) {
     if (CacheOnlyReads.isActive()) {
-      return CachedLookup.get(database, families[cf.ordinal()], reads.options(), key);
+      return CachedLookup.get(database, cfHandles[cf.ordinal()], reads.options(), key);
     }
     try {
-      return database.get(families[cf.ordinal()], reads.options(), key);
+      return database.get(cfHandles[cf.ordinal()], reads.options(), key);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }
@@ -55,7 +55,7 @@ final class KeyLookups {
     try {
       found =
           database.multiGetAsList(
-              reads.options(), Collections.nCopies(keys.size(), families[cf.ordinal()]), keys);
+              reads.options(), Collections.nCopies(keys.size(), cfHandles[cf.ordinal()]), keys);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }

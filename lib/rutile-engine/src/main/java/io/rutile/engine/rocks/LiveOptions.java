@@ -26,7 +26,7 @@ final class LiveOptions {
   private static final String LEVEL_MULTIPLIER = "max_bytes_for_level_multiplier=";
 
   private final RocksDB database;
-  private final ColumnFamilyHandle[] families;
+  private final ColumnFamilyHandle[] cfHandles;
   private final RocksOptions options;
   private volatile RocksConfig current;
 
@@ -39,11 +39,11 @@ final class LiveOptions {
   private final Set<Cf> paused = EnumSet.noneOf(Cf.class);
 
   LiveOptions(
-      RocksDB database, ColumnFamilyHandle[] families, RocksOptions options, RocksConfig started) {
+      RocksDB database, ColumnFamilyHandle[] cfHandles, RocksOptions options, RocksConfig initial) {
     this.database = database;
-    this.families = families;
+    this.cfHandles = cfHandles;
     this.options = options;
-    this.current = started;
+    this.current = initial;
   }
 
   RocksConfig current() {
@@ -58,19 +58,19 @@ final class LiveOptions {
   }
 
   /** Applies a new configuration, leaving unchanged options alone. */
-  synchronized void change(RocksConfig to) throws RocksDBException {
-    RocksConfig from = current;
-    if (to.blockCacheBytes() != from.blockCacheBytes()) {
-      BlockCacheCalls.setCapacity(options.blockCache(), to.blockCacheBytes());
+  synchronized void change(RocksConfig newConfig) throws RocksDBException {
+    RocksConfig oldConfig = current;
+    if (newConfig.blockCacheBytes() != oldConfig.blockCacheBytes()) {
+      BlockCacheCalls.setCapacity(options.blockCache(), newConfig.blockCacheBytes());
     }
-    if (to.rateBytesPerSecond() != from.rateBytesPerSecond()) {
-      options.writeRate().configure(to.rateBytesPerSecond());
+    if (newConfig.rateBytesPerSecond() != oldConfig.rateBytesPerSecond()) {
+      options.writeRate().configure(newConfig.rateBytesPerSecond());
     }
-    changeDatabase(from, to);
+    changeDbOptions(oldConfig, newConfig);
     for (Cf cf : Cf.values()) {
-      changeFamily(cf, from.of(cf), to.of(cf));
+      changeCfOptions(cf, oldConfig.of(cf), newConfig.of(cf));
     }
-    current = to;
+    current = newConfig;
   }
 
   /** Disables or re-enables the write stalls that wait for compactions. */
@@ -80,14 +80,14 @@ final class LiveOptions {
     }
     backlogAllowed = allowed;
     for (Cf cf : Cf.values()) {
-      apply(cf, withStalls(MutableColumnFamilyOptions.builder(), current.of(cf), allowed));
+      apply(cf, withStallThresholds(MutableColumnFamilyOptions.builder(), current.of(cf), allowed));
     }
   }
 
   /** Pauses the automatic compactions of these column families, and resumes those of the others. */
-  synchronized void pauseCompactions(Set<Cf> wanted) {
+  synchronized void pauseCompactions(Set<Cf> cfs) {
     for (Cf cf : Cf.values()) {
-      boolean changed = wanted.contains(cf) ? paused.add(cf) : paused.remove(cf);
+      boolean changed = cfs.contains(cf) ? paused.add(cf) : paused.remove(cf);
       if (changed) {
         apply(
             cf,
@@ -103,51 +103,51 @@ final class LiveOptions {
 
   private void apply(Cf cf, MutableColumnFamilyOptionsBuilder changes) {
     try {
-      database.setOptions(families[cf.ordinal()], changes.build());
+      database.setOptions(cfHandles[cf.ordinal()], changes.build());
     } catch (RocksDBException e) {
       // The change is in effect even if RocksDB fails to write its OPTIONS file.
       LOG.warn("failed to save an option change [cf={}]", cf, e);
     }
   }
 
-  private static MutableColumnFamilyOptionsBuilder withStalls(
-      MutableColumnFamilyOptionsBuilder changes, CfConfig config, boolean off) {
+  private static MutableColumnFamilyOptionsBuilder withStallThresholds(
+      MutableColumnFamilyOptionsBuilder changes, CfConfig config, boolean disabled) {
     return changes
-        .setLevel0SlowdownWritesTrigger(off ? Integer.MAX_VALUE : config.level0SlowdownTrigger())
-        .setLevel0StopWritesTrigger(off ? Integer.MAX_VALUE : config.level0StopTrigger())
-        .setSoftPendingCompactionBytesLimit(off ? 0 : config.softPendingCompactionBytes())
-        .setHardPendingCompactionBytesLimit(off ? 0 : config.hardPendingCompactionBytes());
+        .setLevel0SlowdownWritesTrigger(disabled ? Integer.MAX_VALUE : config.level0SlowdownTrigger())
+        .setLevel0StopWritesTrigger(disabled ? Integer.MAX_VALUE : config.level0StopTrigger())
+        .setSoftPendingCompactionBytesLimit(disabled ? 0 : config.softPendingCompactionBytes())
+        .setHardPendingCompactionBytesLimit(disabled ? 0 : config.hardPendingCompactionBytes());
   }
 
-  private void changeDatabase(RocksConfig from, RocksConfig to) throws RocksDBException {
+  private void changeDbOptions(RocksConfig oldConfig, RocksConfig newConfig) throws RocksDBException {
     MutableDBOptions.MutableDBOptionsBuilder changes = MutableDBOptions.builder();
     boolean changed = false;
-    if (to.maxBackgroundJobs() != from.maxBackgroundJobs()) {
-      changes.setMaxBackgroundJobs(to.maxBackgroundJobs());
+    if (newConfig.maxBackgroundJobs() != oldConfig.maxBackgroundJobs()) {
+      changes.setMaxBackgroundJobs(newConfig.maxBackgroundJobs());
       changed = true;
     }
-    if (to.maxOpenFiles() != from.maxOpenFiles()) {
-      changes.setMaxOpenFiles(OpenFiles.allowed(to.maxOpenFiles()));
+    if (newConfig.maxOpenFiles() != oldConfig.maxOpenFiles()) {
+      changes.setMaxOpenFiles(OpenFiles.allowed(newConfig.maxOpenFiles()));
       changed = true;
     }
-    if (to.bytesPerSync() != from.bytesPerSync()) {
-      changes.setBytesPerSync(to.bytesPerSync());
+    if (newConfig.bytesPerSync() != oldConfig.bytesPerSync()) {
+      changes.setBytesPerSync(newConfig.bytesPerSync());
       changed = true;
     }
-    if (to.walBytesPerSync() != from.walBytesPerSync()) {
-      changes.setWalBytesPerSync(to.walBytesPerSync());
+    if (newConfig.walBytesPerSync() != oldConfig.walBytesPerSync()) {
+      changes.setWalBytesPerSync(newConfig.walBytesPerSync());
       changed = true;
     }
-    if (to.compactionReadaheadBytes() != from.compactionReadaheadBytes()) {
-      changes.setCompactionReadaheadSize(to.compactionReadaheadBytes());
+    if (newConfig.compactionReadaheadBytes() != oldConfig.compactionReadaheadBytes()) {
+      changes.setCompactionReadaheadSize(newConfig.compactionReadaheadBytes());
       changed = true;
     }
-    if (to.writeBlockBytes() != from.writeBlockBytes()) {
-      changes.setWritableFileMaxBufferSize(to.writeBlockBytes());
+    if (newConfig.writeBlockBytes() != oldConfig.writeBlockBytes()) {
+      changes.setWritableFileMaxBufferSize(newConfig.writeBlockBytes());
       changed = true;
     }
-    if (to.maxTotalWalBytes() != from.maxTotalWalBytes()) {
-      changes.setMaxTotalWalSize(to.maxTotalWalBytes());
+    if (newConfig.maxTotalWalBytes() != oldConfig.maxTotalWalBytes()) {
+      changes.setMaxTotalWalSize(newConfig.maxTotalWalBytes());
       changed = true;
     }
     if (changed) {
@@ -155,22 +155,22 @@ final class LiveOptions {
     }
   }
 
-  private void changeFamily(Cf cf, CfConfig from, CfConfig to) throws RocksDBException {
-    if (to.equals(from)) {
+  private void changeCfOptions(Cf cf, CfConfig oldConfig, CfConfig newConfig) throws RocksDBException {
+    if (newConfig.equals(oldConfig)) {
       return;
     }
     MutableColumnFamilyOptionsBuilder changes =
-        MutableColumnFamilyOptions.parse(LEVEL_MULTIPLIER + to.levelMultiplier())
-            .setWriteBufferSize(to.writeBufferSizeBytes())
-            .setMaxWriteBufferNumber(to.maxWriteBufferNumber())
-            .setMaxBytesForLevelBase(to.maxBytesForLevelBase())
-            .setTargetFileSizeBase(to.targetFileSizeBase())
-            .setLevel0FileNumCompactionTrigger(to.level0CompactionTrigger())
-            .setMaxCompactionBytes(to.maxCompactionBytes())
-            .setDisableAutoCompactions(isCompactionOff(cf, to));
-    withStalls(changes, to, backlogAllowed);
-    TitanConfig titan = to.titan();
-    if (!titan.equals(from.titan())) {
+        MutableColumnFamilyOptions.parse(LEVEL_MULTIPLIER + newConfig.levelMultiplier())
+            .setWriteBufferSize(newConfig.writeBufferSizeBytes())
+            .setMaxWriteBufferNumber(newConfig.maxWriteBufferNumber())
+            .setMaxBytesForLevelBase(newConfig.maxBytesForLevelBase())
+            .setTargetFileSizeBase(newConfig.targetFileSizeBase())
+            .setLevel0FileNumCompactionTrigger(newConfig.level0CompactionTrigger())
+            .setMaxCompactionBytes(newConfig.maxCompactionBytes())
+            .setDisableAutoCompactions(isCompactionOff(cf, newConfig));
+    withStallThresholds(changes, newConfig, backlogAllowed);
+    TitanConfig titan = newConfig.titan();
+    if (!titan.equals(oldConfig.titan())) {
       changes
           .setEnableBlobFiles(titan.enabled())
           .setMinBlobSize(titan.minBlobSizeBytes())
@@ -178,14 +178,14 @@ final class LiveOptions {
           .setEnableBlobGarbageCollection(true)
           .setBlobGarbageCollectionForceThreshold(titan.discardableRatio());
     }
-    database.setOptions(families[cf.ordinal()], changes.build());
+    database.setOptions(cfHandles[cf.ordinal()], changes.build());
   }
 
   /** Whether a column family has more than twice the L0 files that trigger its compaction. */
   boolean isLevel0Backlogged() throws RocksDBException {
     for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
       CfConfig config = current().of(cf);
-      String files = database.getProperty(families[cf.ordinal()], "rocksdb.num-files-at-level0");
+      String files = database.getProperty(cfHandles[cf.ordinal()], "rocksdb.num-files-at-level0");
       if (!config.disableAutoCompactions()
           && Long.parseLong(files) > 2L * config.level0CompactionTrigger()) {
         return true;

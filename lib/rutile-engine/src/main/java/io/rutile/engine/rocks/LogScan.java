@@ -30,9 +30,9 @@ final class LogScan {
 
   /** What follows the initial run of valid records. */
   enum End {
-    NOTHING,
+    CLEAN,
     /** The valid first part of a record, as left by a full disk. */
-    HALF_RECORD,
+    PARTIAL_RECORD,
     /** Corruption, or a torn write after a crash. */
     GARBAGE
   }
@@ -42,9 +42,9 @@ final class LogScan {
 
   private final Path file;
   private final List<BadHeader> badHeaders = new ArrayList<>();
-  private long prefixBytes;
+  private long encryptionHeaderBytes;
   private long diskBytes;
-  private End end = End.NOTHING;
+  private End end = End.CLEAN;
   private boolean hasRecord;
   private boolean withinRecord;
 
@@ -56,7 +56,7 @@ final class LogScan {
     LogScan scan = new LogScan(file);
     scan.diskBytes = Files.size(file);
     if (scan.diskBytes > 0) { // an empty file has no encryption header either
-      scan.prefixBytes = scan.diskBytes - files.size(file);
+      scan.encryptionHeaderBytes = scan.diskBytes - files.size(file);
       scan.read(files);
     }
     return scan;
@@ -68,7 +68,7 @@ final class LogScan {
 
   /** Returns the on-disk size of an empty log: the length of the encryption header, if any. */
   long emptyBytes() {
-    return prefixBytes;
+    return encryptionHeaderBytes;
   }
 
   End end() {
@@ -76,8 +76,8 @@ final class LogScan {
   }
 
   /** Whether the file has contents, but does not start with a valid record. */
-  boolean startsTorn() {
-    return !hasRecord && end != End.NOTHING;
+  boolean hasTornStart() {
+    return !hasRecord && end != End.CLEAN;
   }
 
   List<BadHeader> badHeaders() {
@@ -87,43 +87,43 @@ final class LogScan {
   private void read(DataFiles files) throws IOException {
     ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     try (InputStream in = files.read(file)) {
-      for (long offset = prefixBytes; offset < diskBytes; offset += BLOCK_BYTES) {
+      for (long offset = encryptionHeaderBytes; offset < diskBytes; offset += BLOCK_BYTES) {
         readBlock(block.limit(in.readNBytes(block.array(), 0, BLOCK_BYTES)), offset);
       }
     }
     if (withinRecord) {
-      endWith(End.HALF_RECORD);
+      recordEnd(End.PARTIAL_RECORD);
     }
   }
 
   private void readBlock(ByteBuffer block, long offset) {
-    int at = 0;
-    while (at + HEADER_BYTES <= block.limit()) {
-      byte type = block.get(at + TYPE_OFFSET);
-      int length = LogFormat.payloadLength(block, at);
-      int next = at + HEADER_BYTES + length;
+    int position = 0;
+    while (position + HEADER_BYTES <= block.limit()) {
+      byte type = block.get(position + TYPE_OFFSET);
+      int length = LogFormat.payloadLength(block, position);
+      int next = position + HEADER_BYTES + length;
       boolean expected =
           withinRecord ? type == MIDDLE || type == LAST : type == FULL || type == FIRST;
       if (next > block.limit()
-          || block.getInt(at)
-              != LogFormat.checksum(type, block.array(), at + HEADER_BYTES, length)) {
-        badHeaders.add(new BadHeader(offset + at, type, length));
-        boolean cut =
-            expected && next > block.limit() && next <= BLOCK_BYTES && !hasCorruptLength(block, at);
-        endWith(cut ? cutEnd() : End.GARBAGE);
+          || block.getInt(position)
+              != LogFormat.checksum(type, block.array(), position + HEADER_BYTES, length)) {
+        badHeaders.add(new BadHeader(offset + position, type, length));
+        boolean truncated =
+            expected && next > block.limit() && next <= BLOCK_BYTES && !hasCorruptLength(block, position);
+        recordEnd(truncated ? classifyTruncation() : End.GARBAGE);
         return;
       }
       if (!expected) {
-        endWith(End.GARBAGE);
+        recordEnd(End.GARBAGE);
       }
       withinRecord = type == FIRST || type == MIDDLE;
-      hasRecord |= !withinRecord && end == End.NOTHING;
-      at = next;
+      hasRecord |= !withinRecord && end == End.CLEAN;
+      position = next;
     }
     // Trailing bytes are padding if the block has no room for another header. Otherwise the header
     // is truncated.
-    if (at < block.limit() && at + HEADER_BYTES <= BLOCK_BYTES) {
-      endWith(cutEnd());
+    if (position < block.limit() && position + HEADER_BYTES <= BLOCK_BYTES) {
+      recordEnd(classifyTruncation());
     }
   }
 
@@ -131,11 +131,11 @@ final class LogScan {
    * Whether the fragment's checksum matches a shorter payload that ends within the file, which
    * means that only its length field is corrupt.
    */
-  private static boolean hasCorruptLength(ByteBuffer block, int at) {
+  private static boolean hasCorruptLength(ByteBuffer block, int position) {
     CRC32C crc = new CRC32C();
-    for (int i = at + TYPE_OFFSET; i < block.limit(); i++) {
+    for (int i = position + TYPE_OFFSET; i < block.limit(); i++) {
       crc.update(block.get(i));
-      if (LogFormat.masked(crc) == block.getInt(at)) {
+      if (LogFormat.masked(crc) == block.getInt(position)) {
         return true;
       }
     }
@@ -146,12 +146,12 @@ final class LogScan {
    * Classifies a record that extends past the end of the file. A corrupt header can also cause
    * that, so it counts as a half record only if the file ends at a disk block boundary.
    */
-  private End cutEnd() {
-    return diskBytes % MIN_DISK_BLOCK_BYTES == 0 ? End.HALF_RECORD : End.GARBAGE;
+  private End classifyTruncation() {
+    return diskBytes % MIN_DISK_BLOCK_BYTES == 0 ? End.PARTIAL_RECORD : End.GARBAGE;
   }
 
-  private void endWith(End found) {
-    if (end == End.NOTHING) {
+  private void recordEnd(End found) {
+    if (end == End.CLEAN) {
       end = found;
     }
   }

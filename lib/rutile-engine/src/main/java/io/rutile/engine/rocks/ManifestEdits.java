@@ -38,10 +38,10 @@ final class ManifestEdits {
     Path copy = directory.resolve(manifest.getFileName() + ".dbtmp");
     try (InputStream in = files.read(manifest);
         OutputStream out = files.write(copy)) {
-      out.write(LogFormat.record(edit.toByteArray(), in.transferTo(out)));
+      out.write(LogFormat.encodeRecord(edit.toByteArray(), in.transferTo(out)));
     }
-    try (FileChannel written = FileChannel.open(copy, StandardOpenOption.WRITE)) {
-      written.force(true);
+    try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+      channel.force(true);
     }
     Files.move(copy, manifest, StandardCopyOption.ATOMIC_MOVE);
     Directories.force(directory);
@@ -78,10 +78,10 @@ final class ManifestEdits {
   }
 
   private static void writeVarint(ByteArrayOutputStream out, long value) {
-    long rest = value;
-    for (; rest >= 0x80; rest >>>= 7) {
-      out.write((int) (rest & 0x7f) | 0x80);
+    long remaining = value;
+    for (; remaining >= 0x80; remaining >>>= 7) {
+      out.write((int) (remaining & 0x7f) | 0x80);
     }
-    out.write((int) rest);
+    out.write((int) remaining);
   }
 }

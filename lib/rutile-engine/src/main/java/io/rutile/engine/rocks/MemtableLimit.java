@@ -12,7 +12,7 @@ import org.rocksdb.Status;
  */
 final class MemtableLimit {
   /** Reading the size takes RocksDB's mutex, so it is checked only once per this many bytes. */
-  private static final long CHECK_BYTES = 1 << 20;
+  private static final long CHECK_INTERVAL_BYTES = 1 << 20;
 
   private final RocksDB database;
   private final long limitBytes;
@@ -38,7 +38,7 @@ final class MemtableLimit {
    * @throws RocksDBException with a transient status, if the write has to wait
    */
   void admit(int bytes) throws RocksDBException {
-    if (limitBytes == 0 || uncheckedBytes.addAndGet(bytes) < CHECK_BYTES) {
+    if (limitBytes == 0 || uncheckedBytes.addAndGet(bytes) < CHECK_INTERVAL_BYTES) {
       return;
     }
     if (database.getLongProperty("rocksdb.num-running-flushes") > 0

@@ -31,7 +31,7 @@ abstract class NativeChild implements AutoCloseable {
   @Override
   public final void close() {
     closeNow();
-    engine.forget(this);
+    engine.unregister(this);
   }
 
   /** Synchronized, so that a second caller does not return until the object is freed. */

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 final class OpenFiles {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
 
-  private static final int RESERVED = 512;
+  private static final int RESERVED_DESCRIPTORS = 512;
 
   private OpenFiles() {}
 
@@ -33,13 +33,13 @@ final class OpenFiles {
   }
 
   /**
-   * Leaves a quarter of the limit, and no less than {@link #RESERVED}, for connections, logs and
+   * Leaves a quarter of the limit, and no less than {@link #RESERVED_DESCRIPTORS}, for connections, logs and
    * compaction files. Client connections get an eighth of the limit.
    */
   static int allowed(int configured, long limit) {
-    long most = Math.max(limit / 4, Math.min(limit / 4 * 3, limit - RESERVED));
-    return configured < 0 || configured > most
-        ? (int) Math.min(most, Integer.MAX_VALUE)
+    long maxAllowed = Math.max(limit / 4, Math.min(limit / 4 * 3, limit - RESERVED_DESCRIPTORS));
+    return configured < 0 || configured > maxAllowed
+        ? (int) Math.min(maxAllowed, Integer.MAX_VALUE)
         : configured;
   }
 }

@@ -16,7 +16,7 @@ final class PointReads implements AutoCloseable {
    * @param snapshot the snapshot to read, or null for the current state
    */
   PointReads(@Nullable Snapshot snapshot) {
-    anyTier = new ReadOptions().setValueSizeSoftLimit(EngineReader.MULTI_GET_BYTES);
+    anyTier = new ReadOptions().setValueSizeSoftLimit(EngineReader.MAX_MULTI_GET_BYTES);
     if (snapshot != null) {
       anyTier.setSnapshot(snapshot);
     }

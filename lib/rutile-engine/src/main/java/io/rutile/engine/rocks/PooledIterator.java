@@ -54,7 +54,7 @@ final class PooledIterator implements GuardedIterator {
     if (used != null) {
       cursor = null;
       used.freeAttached();
-      owner.giveBack(pool, used);
+      owner.returnToPool(pool, used);
     }
   }
 }

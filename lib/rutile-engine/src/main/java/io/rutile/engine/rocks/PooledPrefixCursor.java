@@ -18,7 +18,7 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
   private final Cf cf;
   private final int pool;
   private @Nullable RocksCursor cursor;
-  private @Nullable RocksCursor substitute;
+  private @Nullable RocksCursor boundedCursor;
 
   PooledPrefixCursor(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
     this.owner = owner;
@@ -28,36 +28,36 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
   }
 
   private RocksCursor current() {
-    RocksCursor held = substitute != null ? substitute : cursor;
-    if (held == null) {
+    RocksCursor active = boundedCursor != null ? boundedCursor : cursor;
+    if (active == null) {
       throw new EngineException(EngineException.Kind.CLOSED, "the cursor is closed");
     }
-    return held;
+    return active;
   }
 
   @Override
   protected byte @Nullable [] seekKey(byte[] key, int prefixLength) {
-    dropSubstitute();
-    RocksCursor lent = current();
-    if (lent.seekUnlessThere(key, prefixLength)) {
-      return lent.key();
+    closeBoundedCursor();
+    RocksCursor active = current();
+    if (active.seekIfNeeded(key, prefixLength)) {
+      return active.key();
     }
-    return lent.gaveUp() ? substituteFrom(key, prefixLength) : null;
+    return active.gaveUp() ? seekWithBoundedCursor(key, prefixLength) : null;
   }
 
   @Override
   protected byte @Nullable [] nextKey(byte[] current, int prefixLength) {
-    RocksCursor moved = current();
-    if (moved.next()) {
-      return moved.key();
+    RocksCursor active = current();
+    if (active.next()) {
+      return active.key();
     }
-    return moved.gaveUp() ? substituteFrom(Bytes.next(current), prefixLength) : null;
+    return active.gaveUp() ? seekWithBoundedCursor(Bytes.next(current), prefixLength) : null;
   }
 
   @Override
   protected byte @Nullable [] tryNextKey() {
-    RocksCursor moved = current();
-    return moved.next() ? moved.key() : null;
+    RocksCursor active = current();
+    return active.next() ? active.key() : null;
   }
 
   /**
@@ -65,17 +65,17 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
    * dropped since the pooled cursor was opened, so it is positioned by key and not by counting
    * steps.
    */
-  private byte @Nullable [] substituteFrom(byte[] key, int prefixLength) {
-    RocksCursor bounded = owner.within(cf, key, Bytes.prefixEnd(Arrays.copyOf(key, prefixLength)));
-    substitute = bounded;
+  private byte @Nullable [] seekWithBoundedCursor(byte[] key, int prefixLength) {
+    RocksCursor bounded = owner.boundedCursor(cf, key, Bytes.prefixEnd(Arrays.copyOf(key, prefixLength)));
+    boundedCursor = bounded;
     return bounded.seek(key) ? bounded.key() : null;
   }
 
-  private void dropSubstitute() {
-    RocksCursor held = substitute;
-    if (held != null) {
-      substitute = null;
-      held.close();
+  private void closeBoundedCursor() {
+    RocksCursor active = boundedCursor;
+    if (active != null) {
+      boundedCursor = null;
+      active.close();
     }
   }
 
@@ -87,11 +87,11 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
   @Override
   public void close() {
     invalidate();
-    dropSubstitute();
-    RocksCursor held = cursor;
-    if (held != null) {
+    closeBoundedCursor();
+    RocksCursor active = cursor;
+    if (active != null) {
       cursor = null;
-      owner.giveBack(pool, held);
+      owner.returnToPool(pool, active);
     }
   }
 }

@@ -36,10 +36,10 @@ final class RangeDeletions {
    * The maximum number of keys, by RocksDB's estimate, that may share a memtable with the range
    * deletion that covers them.
    */
-  private static final int COVERED_MAX = Threshold.of(64);
+  private static final int MAX_COVERED_KEYS = Threshold.of(64);
 
   /** The maximum number of bytes that point deletes may add to a batch, which is on the heap. */
-  private static final int POINT_BYTES_MAX = Threshold.of(4 << 20);
+  private static final int MAX_POINT_DELETE_BYTES = Threshold.of(4 << 20);
 
   /**
    * A range that is deleted key by key may contain this many existing tombstones per allowed key,
@@ -52,53 +52,53 @@ final class RangeDeletions {
   /**
    * Returns an equivalent batch that is cheaper for reads. May wait for a flush.
    *
-   * @param keysMax the maximum number of keys in a range that is deleted key by key
+   * @param maxKeys the maximum number of keys in a range that is deleted key by key
    * @param ranges receives each range that the batch deletes
    */
-  static EncodedBatch resolve(
-      RocksKvEngine engine, EncodedBatch batch, int keysMax, Consumer<DeletedSpace.Span> ranges) {
-    EncodedBatch resolved = new EncodedBatch();
+  static EncodedBatch rewrite(
+      RocksKvEngine engine, EncodedBatch batch, int maxKeys, Consumer<DeletedSpace.Span> ranges) {
+    EncodedBatch rewritten = new EncodedBatch();
     Map<Cf, NavigableSet<byte[]>> puts = new EnumMap<>(Cf.class);
     batch.forEach(
         new EncodedBatch.Visitor() {
           @Override
           public void put(Cf cf, byte[] key, byte[] value) {
-            resolved.put(cf, key, value);
-            puts.computeIfAbsent(cf, family -> new TreeSet<>(Arrays::compareUnsigned)).add(key);
+            rewritten.put(cf, key, value);
+            puts.computeIfAbsent(cf, ignored -> new TreeSet<>(Arrays::compareUnsigned)).add(key);
           }
 
           @Override
           public void delete(Cf cf, byte[] key) {
-            resolved.delete(cf, key);
+            rewritten.delete(cf, key);
           }
 
           @Override
           public void deleteRange(Cf cf, byte[] start, byte[] end) {
             ranges.accept(new DeletedSpace.Span(cf, start, end));
-            List<byte[]> stored =
+            List<byte[]> storedKeys =
                 keys(
                     engine,
                     cf,
                     start,
                     end,
-                    keysMax,
-                    POINT_BYTES_MAX + batch.sizeBytes() - resolved.sizeBytes());
-            if (stored == null) {
+                    maxKeys,
+                    MAX_POINT_DELETE_BYTES + batch.sizeBytes() - rewritten.sizeBytes());
+            if (storedKeys == null) {
               flushCovered(engine, cf, start, end);
-              resolved.deleteRange(cf, start, end);
-              resolved.delete(cf, start); // Required by BlockReader.writeRangeDeletions.
+              rewritten.deleteRange(cf, start, end);
+              rewritten.delete(cf, start); // Required by BlockReader.writeRangeDeletions.
               return;
             }
-            stored.forEach(key -> resolved.delete(cf, key));
-            NavigableSet<byte[]> earlier = puts.get(cf);
-            if (earlier != null) {
-              NavigableSet<byte[]> covered = earlier.subSet(start, true, end, false);
-              covered.forEach(key -> resolved.delete(cf, key));
+            storedKeys.forEach(key -> rewritten.delete(cf, key));
+            NavigableSet<byte[]> earlierPuts = puts.get(cf);
+            if (earlierPuts != null) {
+              NavigableSet<byte[]> covered = earlierPuts.subSet(start, true, end, false);
+              covered.forEach(key -> rewritten.delete(cf, key));
               covered.clear();
             }
           }
         });
-    return resolved;
+    return rewritten;
   }
 
   /**
@@ -106,21 +106,21 @@ final class RangeDeletions {
    * is corrupt.
    */
   private static @Nullable List<byte[]> keys(
-      RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax, long bytesMax) {
+      RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int maxKeys, long maxBytes) {
     List<byte[]> keys = new ArrayList<>();
     if (Arrays.equals(start, end)) {
       return keys;
     }
     long bytes = 0;
     ReadCounters before = engine.readCounters();
-    ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
-    try (RocksCursor cursor = engine.open(cf, start, end, once, null)) {
+    ReadOptions noFillCache = ReadOptions.DEFAULT.withFillCache(false);
+    try (RocksCursor cursor = engine.open(cf, start, end, noFillCache, null)) {
       for (boolean valid = cursor.seekToFirst();
-          valid && keys.size() <= keysMax;
+          valid && keys.size() <= maxKeys;
           valid = cursor.next()) {
         keys.add(cursor.key());
         bytes += keys.getLast().length;
-        if (bytes > bytesMax) {
+        if (bytes > maxBytes) {
           return null;
         }
       }
@@ -131,11 +131,11 @@ final class RangeDeletions {
       return null;
     }
     long tombstones = engine.readCounters().since(before).deletesSkipped();
-    return keys.size() > keysMax || tombstones > TOMBSTONES_PER_KEY * keysMax ? null : keys;
+    return keys.size() > maxKeys || tombstones > TOMBSTONES_PER_KEY * maxKeys ? null : keys;
   }
 
   private static void flushCovered(RocksKvEngine engine, Cf cf, byte[] start, byte[] end) {
-    if (engine.keysInMemory(cf, start, end) <= COVERED_MAX) {
+    if (engine.keysInMemory(cf, start, end) <= MAX_COVERED_KEYS) {
       return;
     }
     try {

@@ -26,7 +26,7 @@ final class RangeEstimates {
    * A file that holds less than this fraction of the range is not sampled. This excludes most L0
    * files, which overlap every region.
    */
-  private static final double MIN_SAMPLED_SHARE = 0.01;
+  private static final double MIN_SAMPLED_FRACTION = 0.01;
 
   private final RocksDB database;
   private final RocksMetrics metrics;
@@ -54,42 +54,42 @@ final class RangeEstimates {
    * omits blob files, so the range is assumed to have the same fraction of them as of the SST
    * files.
    */
-  long bytes(Cf cf, ColumnFamilyHandle family, byte[] start, byte[] end) throws RocksDBException {
-    long inMemory = size(database, family, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
-    long inFiles = fileBytes(family, start, end);
+  long bytes(Cf cf, ColumnFamilyHandle cfHandle, byte[] start, byte[] end) throws RocksDBException {
+    long inMemory = size(database, cfHandle, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
+    long inFiles = fileBytes(cfHandle, start, end);
     long blobs = inFiles == 0 ? 0 : metrics.liveBlobBytes(cf);
     if (blobs > 0) {
-      long allFiles = allFileBytes(database, family);
+      long allFiles = allFileBytes(database, cfHandle);
       blobs = Math.round(blobs * Math.min(1, inFiles / (double) Math.max(1, allFiles)));
     }
-    return inMemory + prorate(family, start, end, inFiles, SstSummary::rawBytes) + blobs;
+    return inMemory + prorate(cfHandle, start, end, inFiles, SstSummary::rawBytes) + blobs;
   }
 
   /** The range's on-disk size in SST files. */
-  long fileBytes(ColumnFamilyHandle family, byte[] start, byte[] end) {
-    return size(database, family, start, end, SizeApproximationFlag.INCLUDE_FILES);
+  long fileBytes(ColumnFamilyHandle cfHandle, byte[] start, byte[] end) {
+    return size(database, cfHandle, start, end, SizeApproximationFlag.INCLUDE_FILES);
   }
 
-  CompactionCost cost(ColumnFamilyHandle family, byte[] start, byte[] end) {
+  CompactionCost cost(ColumnFamilyHandle cfHandle, byte[] start, byte[] end) {
     long wholeFiles =
-        catalog.files(family, start, end).stream()
+        catalog.files(cfHandle, start, end).stream()
             .mapToLong(file -> catalog.summary(file.name()).fileBytes())
             .sum();
-    return new CompactionCost(fileBytes(family, start, end), wholeFiles);
+    return new CompactionCost(fileBytes(cfHandle, start, end), wholeFiles);
   }
 
   /** Estimates the number of the range's entries in memtables. */
-  long keysInMemory(ColumnFamilyHandle family, byte[] start, byte[] end) {
+  long keysInMemory(ColumnFamilyHandle cfHandle, byte[] start, byte[] end) {
     try (Slice from = new Slice(start);
         Slice to = new Slice(bound(end))) {
-      return database.getApproximateMemTableStats(family, new Range(from, to)).count;
+      return database.getApproximateMemTableStats(cfHandle, new Range(from, to)).count;
     }
   }
 
   /** Estimates the number of the range's entries, excluding tombstones. */
-  long keys(ColumnFamilyHandle family, byte[] start, byte[] end) {
-    return keysInMemory(family, start, end)
-        + prorate(family, start, end, fileBytes(family, start, end), SstSummary::puts);
+  long keys(ColumnFamilyHandle cfHandle, byte[] start, byte[] end) {
+    return keysInMemory(cfHandle, start, end)
+        + prorate(cfHandle, start, end, fileBytes(cfHandle, start, end), SstSummary::puts);
   }
 
   /**
@@ -98,7 +98,7 @@ final class RangeEstimates {
    * by each file's ratio of the property to its size.
    */
   private long prorate(
-      ColumnFamilyHandle family,
+      ColumnFamilyHandle cfHandle,
       byte[] start,
       byte[] end,
       long fileBytes,
@@ -107,29 +107,29 @@ final class RangeEstimates {
       return 0;
     }
     double total = 0;
-    long restBytes = fileBytes;
+    long remainingBytes = fileBytes;
     List<Sst> partial = new ArrayList<>();
-    for (Sst file : catalog.files(family, start, end)) {
+    for (Sst file : catalog.files(cfHandle, start, end)) {
       if (file.isWithin(start, end)) {
-        SstSummary whole = catalog.summary(file.name());
-        total += property.applyAsLong(whole);
-        restBytes -= whole.fileBytes();
+        SstSummary fileSummary = catalog.summary(file.name());
+        total += property.applyAsLong(fileSummary);
+        remainingBytes -= fileSummary.fileBytes();
       } else {
         partial.add(file);
       }
     }
     double[] weights =
-        partial.stream().mapToDouble(file -> weight(family, file, start, end)).toArray();
-    double allWeights = Arrays.stream(weights).sum();
-    for (int i = 0; i < weights.length && restBytes > 0; i++) {
+        partial.stream().mapToDouble(file -> weight(cfHandle, file, start, end)).toArray();
+    double totalWeight = Arrays.stream(weights).sum();
+    for (int i = 0; i < weights.length && remainingBytes > 0; i++) {
       if (weights[i] > 0) {
         Sst file = partial.get(i);
-        SstSummary whole = catalog.summary(file.name());
-        double bytes = restBytes * weights[i] / allWeights;
+        SstSummary fileSummary = catalog.summary(file.name());
+        double bytes = remainingBytes * weights[i] / totalWeight;
         SstSummary typical =
-            bytes < MIN_SAMPLED_SHARE * fileBytes ? whole : catalog.typical(file, start, end);
+            bytes < MIN_SAMPLED_FRACTION * fileBytes ? fileSummary : catalog.summaryForRange(file, start, end);
         double rate = property.applyAsLong(typical) / (double) Math.max(1, typical.fileBytes());
-        total += Math.min(rate * bytes, property.applyAsLong(whole));
+        total += Math.min(rate * bytes, property.applyAsLong(fileSummary));
       }
     }
     return Math.round(total);
@@ -139,11 +139,11 @@ final class RangeEstimates {
    * Estimates how many of a file's bytes are in the range. RocksDB measures only all levels
    * together, so the file is assumed to have the same distribution.
    */
-  private double weight(ColumnFamilyHandle family, Sst file, byte[] start, byte[] end) {
-    byte[] past = Bytes.next(file.largest());
+  private double weight(ColumnFamilyHandle cfHandle, Sst file, byte[] start, byte[] end) {
+    byte[] fileEnd = Bytes.next(file.largest());
     byte[] from = Bytes.compare(start, file.smallest()) > 0 ? start : file.smallest();
-    long overlap = fileBytes(family, from, Bytes.smallerEnd(end, past));
-    long span = catalog.spanBytes(file.name(), () -> fileBytes(family, file.smallest(), past));
+    long overlap = fileBytes(cfHandle, from, Bytes.smallerEnd(end, fileEnd));
+    long span = catalog.spanBytes(file.name(), () -> fileBytes(cfHandle, file.smallest(), fileEnd));
     return catalog.summary(file.name()).fileBytes()
         * Math.min(1, overlap / (double) Math.max(1, span));
   }
@@ -152,19 +152,19 @@ final class RangeEstimates {
    * Returns the total size of the live SST files. This avoids RocksDB's size properties, which sum
    * the files under its mutex.
    */
-  static long allFileBytes(RocksDB database, ColumnFamilyHandle family) {
-    return size(database, family, Bytes.EMPTY, Bytes.EMPTY, SizeApproximationFlag.INCLUDE_FILES);
+  static long allFileBytes(RocksDB database, ColumnFamilyHandle cfHandle) {
+    return size(database, cfHandle, Bytes.EMPTY, Bytes.EMPTY, SizeApproximationFlag.INCLUDE_FILES);
   }
 
   private static long size(
       RocksDB database,
-      ColumnFamilyHandle family,
+      ColumnFamilyHandle cfHandle,
       byte[] start,
       byte[] end,
-      SizeApproximationFlag what) {
+      SizeApproximationFlag flag) {
     try (Slice from = new Slice(start);
         Slice to = new Slice(bound(end))) {
-      return database.getApproximateSizes(family, List.of(new Range(from, to)), what)[0];
+      return database.getApproximateSizes(cfHandle, List.of(new Range(from, to)), flag)[0];
     }
   }
 }

@@ -50,17 +50,17 @@ final class RecoveryLogs {
   static RecoveryLogs prepare(Path directory, DataFiles files) throws IOException {
     // Zeroed headers in the MANIFEST need no repair: ManifestMark has verified the part that
     // matters.
-    retype(
+    markAsCorrupt(
         LogScan.of(ManifestEdits.currentManifest(directory, files), files),
         RecoveryLogs::looksRecycled);
     List<LogScan> wals = new ArrayList<>();
     for (Path file : EngineDirectory.walFiles(directory).reversed()) {
       LogScan wal = LogScan.of(file, files);
-      retype(wal, header -> looksRecycled(header) || (header.type() == 0 && header.length() == 0));
+      markAsCorrupt(wal, header -> looksRecycled(header) || (header.type() == 0 && header.length() == 0));
       wals.add(wal);
     }
     RecoveryLogs logs = new RecoveryLogs(wals);
-    logs.keepFirstBreakVisible();
+    logs.keepFirstCorruptionVisible();
     return logs;
   }
 
@@ -80,23 +80,23 @@ final class RecoveryLogs {
    * Whether the WAL has invalid records, all of which are the incomplete records that a full disk
    * leaves.
    */
-  boolean hasOnlyHalfRecords() {
+  boolean hasOnlyPartialRecords() {
     return wals.stream().noneMatch(wal -> wal.end() == End.GARBAGE)
-        && wals.stream().anyMatch(wal -> wal.end() == End.HALF_RECORD);
+        && wals.stream().anyMatch(wal -> wal.end() == End.PARTIAL_RECORD);
   }
 
-  private void keepFirstBreakVisible() throws IOException {
-    List<LogScan> fromBreak = wals.stream().dropWhile(wal -> wal.end() != End.GARBAGE).toList();
-    for (int i = 1; i < fromBreak.size(); i++) {
-      LogScan later = fromBreak.get(i);
-      if (!later.startsTorn()) {
+  private void keepFirstCorruptionVisible() throws IOException {
+    List<LogScan> fromFirstCorrupt = wals.stream().dropWhile(wal -> wal.end() != End.GARBAGE).toList();
+    for (int i = 1; i < fromFirstCorrupt.size(); i++) {
+      LogScan later = fromFirstCorrupt.get(i);
+      if (!later.hasTornStart()) {
         continue;
       }
-      if (i < fromBreak.size() - 1) {
+      if (i < fromFirstCorrupt.size() - 1) {
         throw new EngineException(
             EngineException.Kind.CORRUPTION,
             "the WAL files "
-                + fromBreak.getFirst().file()
+                + fromFirstCorrupt.getFirst().file()
                 + " and "
                 + later.file()
                 + " are corrupt");
@@ -115,8 +115,8 @@ final class RecoveryLogs {
     return RECYCLED_TYPES.contains(Byte.toUnsignedInt(header.type()));
   }
 
-  private static void retype(LogScan log, Predicate<BadHeader> misread) throws IOException {
-    List<BadHeader> headers = log.badHeaders().stream().filter(misread).toList();
+  private static void markAsCorrupt(LogScan log, Predicate<BadHeader> isMisread) throws IOException {
+    List<BadHeader> headers = log.badHeaders().stream().filter(isMisread).toList();
     if (headers.isEmpty()) {
       return;
     }

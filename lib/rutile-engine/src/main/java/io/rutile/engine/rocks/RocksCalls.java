@@ -34,22 +34,22 @@ record RocksCalls(String name, UseGate gate, Runnable onStall) {
     void run() throws RocksDBException;
   }
 
-  void run(String failure, Action action) {
+  void run(String errorMessage, Action action) {
     get(
-        failure,
+        errorMessage,
         () -> {
           action.run();
           return true;
         });
   }
 
-  <T> T get(String failure, Query<T> query) {
+  <T> T get(String errorMessage, Query<T> query) {
     for (long attempt = 1; ; attempt++) {
       try {
-        return once(query);
+        return callInGate(query);
       } catch (RocksDBException e) {
         if (!RocksErrors.isTransient(e) || !backOff(attempt)) {
-          throw RocksErrors.translate(name + ": " + failure, e);
+          throw RocksErrors.translate(name + ": " + errorMessage, e);
         }
         if (attempt >= QUIET_ATTEMPTS) {
           onStall.run();
@@ -58,13 +58,13 @@ record RocksCalls(String name, UseGate gate, Runnable onStall) {
           LOG.atWarn()
               .addKeyValue("attempt", attempt)
               .addKeyValue("err", e.getMessage())
-              .log("{}; retrying", failure);
+              .log("{}; retrying", errorMessage);
         }
       }
     }
   }
 
-  private <T> T once(Query<T> query) throws RocksDBException {
+  private <T> T callInGate(Query<T> query) throws RocksDBException {
     int slot = gate.enter();
     try {
       return query.get();

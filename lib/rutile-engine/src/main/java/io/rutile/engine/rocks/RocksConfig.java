@@ -195,9 +195,9 @@ public record RocksConfig(
     items.put("rocksdb.rate-bytes-per-sec", "0");
     items.put("rocksdb.max-total-wal-size", "256MB");
     Map.of("defaultcf", "16MB", "writecf", "16MB", "lockcf", "8MB", "raftcf", "4MB")
-        .forEach((family, size) -> {
-          items.put("rocksdb." + family + ".write-buffer-size", size);
-          items.put("rocksdb." + family + ".max-write-buffer-number", "4");
+        .forEach((cfName, size) -> {
+          items.put("rocksdb." + cfName + ".write-buffer-size", size);
+          items.put("rocksdb." + cfName + ".max-write-buffer-number", "4");
         });
     return items;
   }
@@ -205,7 +205,7 @@ public record RocksConfig(
   /** Returns the options of the enabled indexes, with a server's default limits. */
   public IndexOptions indexes(long rowCacheBytes) {
     return IndexOptions.defaults(rowCacheBytes)
-        .only(rowCache, deadRangeIndex, lockIndex, writeStaging);
+        .withEnabled(rowCache, deadRangeIndex, lockIndex, writeStaging);
   }
 
   /** A copy with some settings overridden, by full key. */
@@ -215,14 +215,14 @@ public record RocksConfig(
 
   /** The effective options of a CF, combining its own with the engine-wide ones. */
   public CfConfig of(Cf cf) {
-    CfConfig family =
+    CfConfig cfConfig =
         switch (cf) {
           case DEFAULT -> defaultCf;
           case LOCK -> lockCf;
           case WRITE -> writeCf;
           case RAFT -> raftCf;
         };
-    CfConfig effective = flowControl ? family.withFlowControl() : family;
+    CfConfig effective = flowControl ? cfConfig.withFlowControl() : cfConfig;
     return titan ? effective : effective.withoutTitan();
   }
 

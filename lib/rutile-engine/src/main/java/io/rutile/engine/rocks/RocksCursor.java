@@ -41,7 +41,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   private boolean failed;
 
   /** The target of the last move, if that was a prefix seek. */
-  private byte @Nullable [] sought;
+  private byte @Nullable [] lastSeekTarget;
 
   /**
    * @param handle an iterator over a column family or an SST file
@@ -56,12 +56,12 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   RocksCursor(RocksKvEngine engine, AbstractRocksIterator<?> handle, CursorOptions options) {
-    this(engine, handle, options.parts());
+    this(engine, handle, options.resources());
     bounds = options.bounds();
   }
 
   /**
-   * Sets the range of a {@linkplain CursorOptions.Use#POOLED_RANGE pooled} cursor that is being
+   * Sets the range of a {@linkplain CursorOptions.Kind#POOLED_RANGE pooled} cursor that is being
    * reused.
    */
   void setBounds(byte[] lower, byte[] upper) {
@@ -129,12 +129,12 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
    * Seeks, unless the cursor is already at the target. Requests for a hot row seek to it
    * repeatedly, so a pooled cursor often is.
    */
-  boolean seekUnlessThere(byte[] key, int prefix) {
-    if (isAt(key, prefix)) {
+  boolean seekIfNeeded(byte[] key, int prefixLength) {
+    if (isAt(key, prefixLength)) {
       return true;
     }
     seek(key);
-    sought = key.clone();
+    lastSeekTarget = key.clone();
     return valid;
   }
 
@@ -142,12 +142,12 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
    * Whether a seek to {@code key} would end at the current entry. Relies on there being no entry
    * between the last seek's target and the current key.
    */
-  private boolean isAt(byte[] key, int prefix) {
-    byte[] last = sought;
+  private boolean isAt(byte[] key, int prefixLength) {
+    byte[] last = lastSeekTarget;
     return valid
         && last != null
-        && last.length >= prefix
-        && Arrays.equals(last, 0, prefix, key, 0, prefix)
+        && last.length >= prefixLength
+        && Arrays.equals(last, 0, prefixLength, key, 0, prefixLength)
         && Bytes.compare(last, key) <= 0
         && Bytes.compare(key, key()) <= 0;
   }
@@ -261,7 +261,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
 
   /** Updates the validity after a move. An invalid iterator may have hit an error. */
   private boolean afterMove() {
-    sought = null;
+    lastSeekTarget = null;
     valid = iterator.isValid();
     gaveUp = false;
     if (!valid) {

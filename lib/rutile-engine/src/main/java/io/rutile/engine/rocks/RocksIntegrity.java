@@ -48,15 +48,15 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   private static final Logger LOG = LoggerFactory.getLogger(RocksIntegrity.class);
 
   /** The open database. Its native objects are used within the gate. */
-  record Source(
+  record Dependencies(
       Path directory,
       RocksDB database,
-      ColumnFamilyHandle[] families,
+      ColumnFamilyHandle[] cfHandles,
       UseGate gate,
       Supplier<Options> fileOptions,
-      LiveOptions live) {}
+      LiveOptions liveOptions) {}
 
-  private final Source source;
+  private final Dependencies dependencies;
   private final SstCatalog catalog;
   private final Set<String> suspects = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean blobSuspected = new AtomicBoolean();
@@ -76,10 +76,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    * Files that cannot be dropped because a compaction is using them. Their CFs' compactions are
    * paused.
    */
-  private final Set<String> claimed = new HashSet<>();
+  private final Set<String> heldByCompaction = new HashSet<>();
 
-  RocksIntegrity(Source source, SstCatalog catalog) {
-    this.source = source;
+  RocksIntegrity(Dependencies dependencies, SstCatalog catalog) {
+    this.dependencies = dependencies;
     this.catalog = catalog;
   }
 
@@ -98,12 +98,12 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   @Override
-  public void onSuspicion(Runnable newListener) {
+  public void setSuspectListener(Runnable newListener) {
     listener = newListener;
   }
 
   @Override
-  public boolean takeBlobSuspicion() {
+  public boolean takeBlobCorruptionFlag() {
     return blobSuspected.getAndSet(false);
   }
 
@@ -126,7 +126,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    * it meanwhile.
    */
   private boolean check(String name) {
-    String reason = failureOf(name);
+    String reason = verificationError(name);
     LiveFileMetaData file = reason == null ? null : liveFiles().get(name);
     if (reason == null || file == null) {
       return false;
@@ -134,7 +134,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     KeyRange range = new KeyRange(file.smallestKey(), Bytes.next(file.largestKey()));
     synchronized (this) {
       boolean isNew =
-          corrupt.putIfAbsent(name, new CorruptFile(name, familyOf(file), range, reason)) == null;
+          corrupt.putIfAbsent(name, new CorruptFile(name, cfOf(file), range, reason)) == null;
       if (!isReadError(name, reason)) {
         unreadable.remove(name);
       } else if (isNew) {
@@ -144,15 +144,15 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return true;
   }
 
-  private @Nullable String failureOf(String name) {
-    try (Options options = source.fileOptions().get()) {
-      return FileCheck.verify(source.directory().resolve(name), options);
+  private @Nullable String verificationError(String name) {
+    try (Options options = dependencies.fileOptions().get()) {
+      return FileCheck.verify(dependencies.directory().resolve(name), options);
     }
   }
 
   private boolean isReadError(String name, String reason) {
     return CorruptionReports.isLostData(reason)
-        || Files.notExists(source.directory().resolve(name));
+        || Files.notExists(dependencies.directory().resolve(name));
   }
 
   @Override
@@ -175,7 +175,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   @Override
-  public List<CorruptFile> inspect() {
+  public List<CorruptFile> verifySuspects() {
     return call(() -> {
       for (String name : List.copyOf(suspects)) {
         suspects.remove(name);
@@ -183,7 +183,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
           check(name);
         }
       }
-      return stillNeeded();
+      return liveCorruptFiles();
     });
   }
 
@@ -191,7 +191,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return corrupt.containsKey(name);
   }
 
-  private synchronized List<CorruptFile> stillNeeded() throws RocksDBException {
+  private synchronized List<CorruptFile> liveCorruptFiles() throws RocksDBException {
     // Listing all files holds RocksDB's mutex for a long time, and a repair may poll for hours, so
     // list them only when a corrupt file has disappeared.
     if (!corrupt.values().stream().allMatch(this::isLive)) {
@@ -199,14 +199,14 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
       abandonedAt.keySet().retainAll(corrupt.keySet());
       unreadable.retainAll(corrupt.keySet());
     }
-    adjustPauses();
-    adjustStalls();
+    updatePausedCompactions();
+    updateWriteStalls();
     return List.copyOf(corrupt.values());
   }
 
   private boolean isLive(CorruptFile file) {
     return catalog.contains(
-        source.families()[file.cf().ordinal()], file.name(), file.range().start());
+        dependencies.cfHandles()[file.cf().ordinal()], file.name(), file.range().start());
   }
 
   /**
@@ -215,13 +215,13 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    *
    * @return whether L0 is backlogged
    */
-  synchronized boolean adjustStalls() throws RocksDBException {
-    boolean backlogged = source.live().isLevel0Backlogged();
+  synchronized boolean updateWriteStalls() throws RocksDBException {
+    boolean backlogged = dependencies.liveOptions().isLevel0Backlogged();
     if (!corrupt.isEmpty() || (blobFailedCompaction && backlogged)) {
-      source.live().allowBacklog(true);
+      dependencies.liveOptions().allowBacklog(true);
     } else if (!backlogged) {
       blobFailedCompaction = false;
-      source.live().allowBacklog(false);
+      dependencies.liveOptions().allowBacklog(false);
     }
     return backlogged;
   }
@@ -233,7 +233,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   void onWriteStall() {
     if (!suspects.isEmpty() || blobFailedCompaction) {
       try {
-        inspect();
+        verifySuspects();
       } catch (EngineException e) {
         LOG.warn("failed to verify a suspect file during a write stall", e);
       }
@@ -241,10 +241,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   @Override
-  public Drop drop(CorruptFile file) {
+  public DropResult drop(CorruptFile file) {
     return call(() -> {
-      Drop outcome = tryDrop(file);
-      if (outcome != Drop.LATER) {
+      DropResult outcome = tryDrop(file);
+      if (outcome != DropResult.LATER) {
         release(file);
       }
       return outcome;
@@ -252,44 +252,44 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized void release(CorruptFile file) {
-    claimed.remove(file.name());
-    adjustPauses();
+    heldByCompaction.remove(file.name());
+    updatePausedCompactions();
   }
 
-  private synchronized Drop tryDrop(CorruptFile file) throws RocksDBException {
-    RocksDB database = source.database();
+  private synchronized DropResult tryDrop(CorruptFile file) throws RocksDBException {
+    RocksDB database = dependencies.database();
     LiveFileMetaData live = liveFiles().get(file.name());
     if (live == null) {
-      return Drop.DONE;
+      return DropResult.DONE;
     }
     if (!corrupt.containsKey(file.name())) {
       throw new IllegalArgumentException(file.name() + " has not failed verification");
     }
-    long since = abandonedAt.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
+    long abandonedSequence = abandonedAt.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
     if (live.level() == 0) {
-      return Drop.AT_CLOSE;
+      return DropResult.AT_CLOSE;
     }
     // File deletion ignores snapshots, so an older snapshot would silently lose rows.
     long oldest = database.getLongProperty("rocksdb.oldest-snapshot-sequence");
-    if (oldest != 0 && oldest < since) {
-      return Drop.LATER;
+    if (oldest != 0 && oldest < abandonedSequence) {
+      return DropResult.LATER;
     }
     database.deleteFilesInRanges(
-        source.families()[file.cf().ordinal()],
+        dependencies.cfHandles()[file.cf().ordinal()],
         List.of(live.smallestKey(), live.largestKey()),
         true);
     Map<String, LiveFileMetaData> remaining = liveFiles();
     if (!remaining.containsKey(file.name())) {
-      stillNeeded();
-      return Drop.DONE;
+      liveCorruptFiles();
+      return DropResult.DONE;
     }
     if (!live.beingCompacted()
         && remaining.values().stream().anyMatch(other -> shareKey(live, other))) {
-      return Drop.AT_CLOSE;
+      return DropResult.AT_CLOSE;
     }
-    claimed.add(file.name());
-    adjustPauses();
-    return Drop.LATER;
+    heldByCompaction.add(file.name());
+    updatePausedCompactions();
+    return DropResult.LATER;
   }
 
   /**
@@ -298,29 +298,29 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
    */
   private static boolean shareKey(LiveFileMetaData file, LiveFileMetaData other) {
     return !file.fileName().equals(other.fileName())
-        && familyOf(file) == familyOf(other)
+        && cfOf(file) == cfOf(other)
         && file.level() == other.level()
         && (Arrays.equals(file.largestKey(), other.smallestKey())
             || Arrays.equals(file.smallestKey(), other.largestKey()));
   }
 
-  private synchronized void adjustPauses() {
-    claimed.retainAll(corrupt.keySet());
-    source
-        .live()
+  private synchronized void updatePausedCompactions() {
+    heldByCompaction.retainAll(corrupt.keySet());
+    dependencies
+        .liveOptions()
         .pauseCompactions(
-            claimed.stream().map(corrupt::get).map(CorruptFile::cf).collect(Collectors.toSet()));
+            heldByCompaction.stream().map(corrupt::get).map(CorruptFile::cf).collect(Collectors.toSet()));
   }
 
   /**
    * The first phase of closing, after the gate is closed. If files are waiting to be dropped, stops
    * compactions and lists those files with their final levels.
    */
-  synchronized List<LiveFileMetaData> abandoned() {
+  synchronized List<LiveFileMetaData> listAbandonedFiles() {
     if (abandonedAt.isEmpty()) {
       return List.of();
     }
-    source.database().cancelAllBackgroundWork(true);
+    dependencies.database().cancelAllBackgroundWork(true);
     Map<String, LiveFileMetaData> files = liveFiles();
     files.keySet().retainAll(abandonedAt.keySet());
     return List.copyOf(files.values());
@@ -334,21 +334,21 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     try {
       for (LiveFileMetaData file : abandoned) {
         long number = Long.parseLong(nameOf(file).replace(".sst", ""));
-        ManifestEdits.removeFile(source.directory(), files, familyOf(file), file.level(), number);
+        ManifestEdits.removeFile(dependencies.directory(), files, cfOf(file), file.level(), number);
       }
     } catch (IOException e) {
       throw new EngineException(
           EngineException.Kind.IO,
-          source.directory()
+          dependencies.directory()
               + ": failed to drop a corrupt file: "
-              + Causes.describe(e, source.directory()),
+              + Causes.describe(e, dependencies.directory()),
           e);
     }
   }
 
   private Map<String, LiveFileMetaData> liveFiles() {
     Map<String, LiveFileMetaData> files = new TreeMap<>();
-    source.database().getLiveFilesMetaData().forEach(file -> files.put(nameOf(file), file));
+    dependencies.database().getLiveFilesMetaData().forEach(file -> files.put(nameOf(file), file));
     return files;
   }
 
@@ -357,18 +357,18 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return file.fileName().substring(file.fileName().lastIndexOf('/') + 1);
   }
 
-  private static Cf familyOf(LiveFileMetaData file) {
+  private static Cf cfOf(LiveFileMetaData file) {
     return Cf.ofWireName(new String(file.columnFamilyName(), StandardCharsets.UTF_8)).orElseThrow();
   }
 
   private <T> T call(Query<T> query) {
-    int slot = source.gate().enter();
+    int slot = dependencies.gate().enter();
     try {
       return query.get();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(source.directory() + ": failed to handle a corrupt file", e);
+      throw RocksErrors.translate(dependencies.directory() + ": failed to handle a corrupt file", e);
     } finally {
-      source.gate().exit(slot);
+      dependencies.gate().exit(slot);
     }
   }
 

@@ -6,7 +6,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DataFiles;
-import io.rutile.engine.api.DiskUse;
+import io.rutile.engine.api.EngineDiskUsage;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
@@ -76,23 +76,23 @@ public final class RocksKvEngine implements KvEngine {
   private final RocksOptions options;
   private final DataFiles files;
   private final RocksDB database;
-  private final ColumnFamilyHandle[] families;
+  private final ColumnFamilyHandle[] cfHandles;
   private final UseGate gate;
   private final RocksCalls calls;
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
   private final PointReads pointReads = new PointReads(null);
   private final KeyLookups lookups;
-  private final WriteGuard writes;
+  private final WriteGuard writeGuard;
   private final WalArchive archive;
   private final RocksMetrics metrics;
   private final RangeEstimates estimates;
-  private final DeletedSpace deleted;
-  private final LiveOptions live;
-  private final BlobGarbage blobs;
-  private final BlockReader blocks;
+  private final DeletedSpace deletedSpace;
+  private final LiveOptions liveOptions;
+  private final BlobGarbage blobGarbage;
+  private final BlockReader blockReader;
   private final IdleMemtables idleMemtables;
   private final RocksIntegrity integrity;
-  private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
+  private final ReadWriteLock ingestLock = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
   private volatile boolean level0Backlogged;
 
@@ -101,38 +101,38 @@ public final class RocksKvEngine implements KvEngine {
       RocksOptions options,
       DataFiles files,
       RocksConfig config,
-      RocksOpener.Opened opened,
+      RocksOpener.OpenedDatabase opened,
       Clock clock) {
     this.name = path.toString();
     this.options = options;
     this.files = files;
     this.database = opened.database();
-    this.families = opened.families();
-    this.lookups = new KeyLookups(name, database, families);
+    this.cfHandles = opened.cfHandles();
+    this.lookups = new KeyLookups(name, database, cfHandles);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
-    this.live = new LiveOptions(database, families, options, config);
+    this.liveOptions = new LiveOptions(database, cfHandles, options, config);
     SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
     this.integrity =
         new RocksIntegrity(
-            new RocksIntegrity.Source(path, database, families, gate, options::forFiles, live),
+            new RocksIntegrity.Dependencies(path, database, cfHandles, gate, options::forFiles, liveOptions),
             catalog);
     this.calls = new RocksCalls(name, gate, integrity::onWriteStall);
-    this.metrics = new RocksMetrics(database, families, options);
+    this.metrics = new RocksMetrics(database, cfHandles, options);
     this.estimates = new RangeEstimates(database, metrics, catalog);
-    this.deleted = new DeletedSpace(catalog, families, estimates);
-    this.blobs = new BlobGarbage(database, families);
-    this.writes = new WriteGuard(path, database, calls, options, live, clock);
+    this.deletedSpace = new DeletedSpace(catalog, cfHandles, estimates);
+    this.blobGarbage = new BlobGarbage(database, cfHandles);
+    this.writeGuard = new WriteGuard(path, database, calls, options, liveOptions, clock);
     this.archive = new WalArchive(path);
-    this.idleMemtables = new IdleMemtables(database, families, config.maxTotalWalBytes());
-    Map<Cf, ColumnFamilyHandle> scanned =
-        Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
-    this.blocks =
+    this.idleMemtables = new IdleMemtables(database, cfHandles, config.maxTotalWalBytes());
+    Map<Cf, ColumnFamilyHandle> scannedCfs =
+        Map.of(Cf.DEFAULT, cfHandle(Cf.DEFAULT), Cf.WRITE, cfHandle(Cf.WRITE));
+    this.blockReader =
         new BlockReader(
-            new BlockReader.Source(
-                path, database, catalog, scanned, options.blockCache(), options::forFiles, files));
-    blocks.setEnabled(config.blockReader());
+            new BlockReader.Dependencies(
+                path, database, catalog, scannedCfs, options.blockCache(), options::forFiles, files));
+    blockReader.setEnabled(config.blockReader());
     options.walSync().onOpened(database);
-    CorruptionReports.add(integrity);
+    CorruptionReports.addListener(integrity);
   }
 
   /**
@@ -172,7 +172,7 @@ public final class RocksKvEngine implements KvEngine {
     RocksOptions options = new RocksOptions(path, config, filters, keys, files);
     RocksKvEngine engine;
     try {
-      RocksOpener.Opened opened = RocksOpener.open(path, options, keys);
+      RocksOpener.OpenedDatabase opened = RocksOpener.open(path, options, keys);
       engine = new RocksKvEngine(path, options, files, config, opened, clock);
     } catch (RuntimeException e) {
       options.close();
@@ -208,7 +208,7 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions callOptions) {
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions callOptions) {
     return BlockReader.iteratorOnly(open(cf, lower, upper, callOptions, null));
   }
 
@@ -216,14 +216,14 @@ public final class RocksKvEngine implements KvEngine {
   public EngineSnapshot snapshot() {
     int slot = gate.enter();
     try {
-      return adopt(new RocksSnapshot(this, database.getSnapshot()));
+      return register(new RocksSnapshot(this, database.getSnapshot()));
     } finally {
       gate.exit(slot);
     }
   }
 
   @Override
-  public long changes() {
+  public long changeCount() {
     return changes.get();
   }
 
@@ -241,9 +241,9 @@ public final class RocksKvEngine implements KvEngine {
     }
     List<DeletedSpace.Span> ranges = new ArrayList<>();
     EncodedBatch resolved =
-        RangeDeletions.resolve(this, encoded, live.current().pointDeletesMax(), ranges::add);
-    blocks.writeRangeDeletions(resolved, () -> apply(resolved, sync));
-    ranges.forEach(deleted::onRangeDeleted);
+        RangeDeletions.rewrite(this, encoded, liveOptions.current().pointDeletesMax(), ranges::add);
+    blockReader.writeRangeDeletions(resolved, () -> apply(resolved, sync));
+    ranges.forEach(deletedSpace::onRangeDeleted);
   }
 
   private void apply(EncodedBatch batch, boolean sync) {
@@ -254,7 +254,7 @@ public final class RocksKvEngine implements KvEngine {
       return;
     }
     try {
-      writes.write(batch.encoded(), sync);
+      writeGuard.write(batch.encoded(), sync);
       idleMemtables.onWrite(batch.sizeBytes());
     } finally {
       changes.incrementAndGet();
@@ -263,7 +263,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void sync() {
-    writes.sync();
+    writeGuard.sync();
   }
 
   @Override
@@ -274,19 +274,19 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   void flush(Cf cf) {
-    writes.flush(
+    writeGuard.flush(
         "flush failed",
         () -> {
           try (FlushOptions callOptions =
               new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
-            database.flush(callOptions, family(cf));
+            database.flush(callOptions, cfHandle(cf));
           }
         });
   }
 
   @Override
   public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
-    writes.flush(
+    writeGuard.flush(
         "compaction failed",
         () -> {
           try (CompactRangeOptions callOptions = new CompactRangeOptions()) {
@@ -296,18 +296,18 @@ public final class RocksKvEngine implements KvEngine {
               callOptions.setBottommostLevelCompaction(
                   CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
             }
-            database.compactRange(family(cf), start, RangeEstimates.bound(end), callOptions);
+            database.compactRange(cfHandle(cf), start, RangeEstimates.bound(end), callOptions);
           }
-          blobs.review(live.current());
+          blobGarbage.updateAgeCutoff(liveOptions.current());
         });
   }
 
   @Override
   public Optional<SparseRange> findDeletedSpace() {
-    calls.run("failed to look for garbage in blob files", () -> blobs.review(live.current()));
+    calls.run("failed to look for garbage in blob files", () -> blobGarbage.updateAgeCutoff(liveOptions.current()));
     return calls
-        .get("failed to look for deleted data", deleted::worst)
-        .filter(worst -> !live.current().of(worst.cf()).disableAutoCompactions());
+        .get("failed to look for deleted data", deletedSpace::nextRange)
+        .filter(range -> !liveOptions.current().of(range.cf()).disableAutoCompactions());
   }
 
   @Override
@@ -326,7 +326,7 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
     return calls.get(
-        "failed to estimate a compaction", () -> estimates.cost(family(cf), start, end));
+        "failed to estimate a compaction", () -> estimates.cost(cfHandle(cf), start, end));
   }
 
   @Override
@@ -335,7 +335,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       calls.run(
           "failed to delete files in range",
-          () -> database.deleteFilesInRanges(family(cf), range, false));
+          () -> database.deleteFilesInRanges(cfHandle(cf), range, false));
     } finally {
       changes.incrementAndGet();
     }
@@ -345,8 +345,8 @@ public final class RocksKvEngine implements KvEngine {
   public SstWriter newSstWriter(Cf cf, Path file, SstCompression compression) {
     int slot = gate.enter();
     try {
-      return adopt(
-          new RocksSstWriter(this, options.database(), options.family(cf), file, compression));
+      return register(
+          new RocksSstWriter(this, options.database(), options.cfOptions(cf), file, compression));
     } finally {
       gate.exit(slot);
     }
@@ -356,7 +356,7 @@ public final class RocksKvEngine implements KvEngine {
   public SstReader openSst(Path file) {
     int slot = gate.enter();
     try {
-      return adopt(new RocksSstReader(this, options.forFiles(), file));
+      return register(new RocksSstReader(this, options.forFiles(), file));
     } finally {
       gate.exit(slot);
     }
@@ -373,18 +373,18 @@ public final class RocksKvEngine implements KvEngine {
       return;
     }
     List<String> names = files.stream().map(Path::toString).toList();
-    ingestions.writeLock().lock();
+    ingestLock.writeLock().lock();
     try {
-      blocks.ingest(() -> ingestFiles(cf, names, move));
+      blockReader.ingest(() -> ingestFiles(cf, names, move));
     } finally {
       changes.incrementAndGet();
-      ingestions.writeLock().unlock();
+      ingestLock.writeLock().unlock();
     }
   }
 
   private void ingestFiles(Cf cf, List<String> names, boolean move) {
-    Ingest ingest = new Ingest(database, family(cf), names, move);
-    writes.flush(
+    Ingest ingest = new Ingest(database, cfHandle(cf), names, move);
+    writeGuard.flush(
         "failed to ingest SST files " + names,
         () -> {
           ingest.run();
@@ -393,43 +393,43 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public void betweenIngestions(Runnable work) {
-    ingestions.readLock().lock();
+  public void runWithIngestBlocked(Runnable work) {
+    ingestLock.readLock().lock();
     try {
       work.run();
     } finally {
-      ingestions.readLock().unlock();
+      ingestLock.readLock().unlock();
     }
   }
 
   @Override
   public long approximateSize(Cf cf, byte[] start, byte[] end) {
     return calls.get(
-        "failed to get approximate size", () -> estimates.bytes(cf, family(cf), start, end));
+        "failed to get approximate size", () -> estimates.bytes(cf, cfHandle(cf), start, end));
   }
 
   /** Entries of [start, end) in memtables, by RocksDB's estimate. */
   long keysInMemory(Cf cf, byte[] start, byte[] end) {
     return calls.get(
-        "failed to get memtable keys", () -> estimates.keysInMemory(family(cf), start, end));
+        "failed to get memtable keys", () -> estimates.keysInMemory(cfHandle(cf), start, end));
   }
 
   @Override
   public long approximateKeys(Cf cf, byte[] start, byte[] end) {
     return calls.get(
-        "failed to get approximate keys", () -> estimates.keys(family(cf), start, end));
+        "failed to get approximate keys", () -> estimates.keys(cfHandle(cf), start, end));
   }
 
   /**
    * Applies the options that RocksDB can change while it is open: sizes, triggers, rates and the
    * block cache. Other options are ignored.
    */
-  public synchronized void configure(RocksConfig changed) {
+  public synchronized void configure(RocksConfig newConfig) {
     calls.run(
         "failed to change options",
         () -> {
-          blocks.setEnabled(changed.blockReader());
-          live.change(changed);
+          blockReader.setEnabled(newConfig.blockReader());
+          liveOptions.change(newConfig);
         });
   }
 
@@ -440,11 +440,11 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
-    if (writes.hasSpaceToFlush()) {
+    if (writeGuard.hasSpaceToFlush()) {
       calls.run("failed to read memtable properties", idleMemtables::check);
     }
-    level0Backlogged = calls.get("failed to adjust the write stalls", integrity::adjustStalls);
-    calls.run("failed to delete old WAL files", archive::empty);
+    level0Backlogged = calls.get("failed to adjust the write stalls", integrity::updateWriteStalls);
+    calls.run("failed to delete old WAL files", archive::deleteArchivedFiles);
   }
 
   @Override
@@ -454,13 +454,13 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public EngineStatistics statistics() {
-    calls.run("failed to trim the block reader", blocks::trim);
+    calls.run("failed to trim the block reader", blockReader::trim);
     return calls.get("failed to read statistics", metrics::read);
   }
 
   @Override
   public EngineStatistics basicStatistics() {
-    return calls.get("failed to read statistics", metrics::backlog);
+    return calls.get("failed to read statistics", metrics::readBacklog);
   }
 
   @Override
@@ -469,8 +469,8 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public DiskUse diskUse() {
-    calls.run("failed to trim the block reader", blocks::trim);
+  public EngineDiskUsage diskUsage() {
+    calls.run("failed to trim the block reader", blockReader::trim);
     return calls.get("failed to read disk usage", metrics::diskUse);
   }
 
@@ -482,10 +482,10 @@ public final class RocksKvEngine implements KvEngine {
     while (!children.isEmpty()) {
       children.forEach(NativeChild::close);
     }
-    NativeObjects.closeAll(List.of(blocks, pointReads, writes));
-    CorruptionReports.remove(integrity);
-    List<LiveFileMetaData> abandoned = integrity.abandoned();
-    NativeObjects.closeAll(List.of(families));
+    NativeObjects.closeAll(List.of(blockReader, pointReads, writeGuard));
+    CorruptionReports.removeListener(integrity);
+    List<LiveFileMetaData> abandoned = integrity.listAbandonedFiles();
+    NativeObjects.closeAll(List.of(cfHandles));
     try {
       database.closeE();
       archive.remove();
@@ -512,12 +512,12 @@ public final class RocksKvEngine implements KvEngine {
     return name;
   }
 
-  void forget(NativeChild child) {
+  void unregister(NativeChild child) {
     children.remove(child);
   }
 
   /** Registers a new child object. Called within the engine's gate or a child's. */
-  <T extends NativeChild> T adopt(T child) {
+  <T extends NativeChild> T register(T child) {
     children.add(child);
     return child;
   }
@@ -535,7 +535,7 @@ public final class RocksKvEngine implements KvEngine {
   /** Opens a cursor on the current state or on a snapshot that the caller holds open. */
   RocksCursor open(
       Cf cf, byte[] lower, byte[] upper, ReadOptions callOptions, @Nullable Snapshot snapshot) {
-    return open(cf, lower, upper, callOptions, snapshot, CursorOptions.Use.RANGE);
+    return open(cf, lower, upper, callOptions, snapshot, CursorOptions.Kind.RANGE);
   }
 
   RocksCursor open(
@@ -544,22 +544,22 @@ public final class RocksKvEngine implements KvEngine {
       byte[] upper,
       ReadOptions callOptions,
       @Nullable Snapshot snapshot,
-      CursorOptions.Use use) {
+      CursorOptions.Kind use) {
     int slot = gate.enter();
     try {
       CursorOptions options = new CursorOptions(lower, upper, callOptions, snapshot, use);
-      RocksIterator iterator = database.newIterator(family(cf), options.reads());
-      return adopt(new RocksCursor(this, iterator, options));
+      RocksIterator iterator = database.newIterator(cfHandle(cf), options.readOptions());
+      return register(new RocksCursor(this, iterator, options));
     } finally {
       gate.exit(slot);
     }
   }
 
-  BlockReader blocks() {
-    return blocks;
+  BlockReader blockReader() {
+    return blockReader;
   }
 
-  private ColumnFamilyHandle family(Cf cf) {
-    return families[cf.ordinal()];
+  private ColumnFamilyHandle cfHandle(Cf cf) {
+    return cfHandles[cf.ordinal()];
   }
 }

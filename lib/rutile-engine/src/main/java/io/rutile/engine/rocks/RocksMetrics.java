@@ -2,7 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.DiskUse;
+import io.rutile.engine.api.EngineDiskUsage;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineStatistics;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class RocksMetrics {
    * A level with more files than this has its compression ratio recomputed only when its file count
    * changes by over 10%.
    */
-  private static final int WALKED_FILES_MAX = 256;
+  private static final int MAX_FILES_ALWAYS_MEASURED = 256;
 
   private record Level(Cf cf, int number) {}
 
@@ -169,188 +169,188 @@ final class RocksMetrics {
           "memtable-limit-stops", "memtable_count_limit_stop");
 
   private final RocksDB database;
-  private final ColumnFamilyHandle[] families;
+  private final ColumnFamilyHandle[] cfHandles;
   private final RocksOptions options;
   private final Clock clock = Clock.system();
   private final Map<Level, Compression> compressions = new ConcurrentHashMap<>();
 
-  RocksMetrics(RocksDB database, ColumnFamilyHandle[] families, RocksOptions options) {
+  RocksMetrics(RocksDB database, ColumnFamilyHandle[] cfHandles, RocksOptions options) {
     this.database = database;
-    this.families = families;
+    this.cfHandles = cfHandles;
     this.options = options;
   }
 
   /** Bytes of values in blob files that a key still refers to. */
   long liveBlobBytes(Cf cf) throws RocksDBException {
-    ColumnFamilyHandle family = families[cf.ordinal()];
-    long garbage = database.getLongProperty(family, "rocksdb.live-blob-file-garbage-size");
-    return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
+    ColumnFamilyHandle cfHandle = cfHandles[cf.ordinal()];
+    long garbage = database.getLongProperty(cfHandle, "rocksdb.live-blob-file-garbage-size");
+    return database.getLongProperty(cfHandle, "rocksdb.live-blob-file-size") - garbage;
   }
 
   /** Reads only the statistics that flow control needs. The sizes in the result are zero. */
-  EngineStatistics backlog() throws RocksDBException {
-    Reading reading = new Reading();
+  EngineStatistics readBacklog() throws RocksDBException {
+    Sample sample = new Sample();
     for (Cf cf : Cf.values()) {
-      reading.pendingCompactionBytes +=
-          reading.property(cf, "rocksdb.estimate-pending-compaction-bytes");
-      reading.property(cf, "rocksdb.num-immutable-mem-table");
-      reading.level0Files = Math.max(reading.level0Files, filesAt(cf, 0, reading));
+      sample.pendingCompactionBytes +=
+          sample.property(cf, "rocksdb.estimate-pending-compaction-bytes");
+      sample.property(cf, "rocksdb.num-immutable-mem-table");
+      sample.level0Files = Math.max(sample.level0Files, filesAt(cf, 0, sample));
     }
-    return statistics(reading);
+    return statistics(sample);
   }
 
   EngineStatistics read() throws RocksDBException {
-    Reading reading = new Reading();
+    Sample sample = new Sample();
     for (Cf cf : Cf.values()) {
-      readFamily(cf, reading);
-      readCompactions(cf, reading);
+      readCf(cf, sample);
+      readCompactions(cf, sample);
     }
-    reading.gauge("num_snapshots", database.getLongProperty("rocksdb.num-snapshots"));
+    sample.gauge("num_snapshots", database.getLongProperty("rocksdb.num-snapshots"));
     long oldest = database.getLongProperty("rocksdb.oldest-snapshot-time");
     long snapshotSeconds = oldest == 0 ? 0 : clock.wallMillis() / MILLIS_PER_SECOND - oldest;
-    reading.gauge("oldest_snapshot_duration", Math.max(0, snapshotSeconds));
+    sample.gauge("oldest_snapshot_duration", Math.max(0, snapshotSeconds));
     for (String running : List.of("compactions", "flushes")) {
       long count = database.getLongProperty("rocksdb.num-running-" + running);
-      reading.gauge("num_running_" + running, count);
+      sample.gauge("num_running_" + running, count);
     }
-    reading.gauge("block_cache_size_bytes", options.blockCache().getUsage(), "cf", "all");
-    reading.stalls.forEach(
-        (type, count) -> reading.gauge("write_stall_reason", count, "type", type));
+    sample.gauge("block_cache_size_bytes", options.blockCache().getUsage(), "cf", "all");
+    sample.stalls.forEach(
+        (type, count) -> sample.gauge("write_stall_reason", count, "type", type));
     options
         .compactions()
         .forEach((cause, count) ->
-            reading.metrics.add(
+            sample.metrics.add(
                 new EngineMetric(
                     name("compaction_reason"),
-                    labels("cf", cause.family(), "reason", cause.reason()),
+                    labels("cf", cause.cfName(), "reason", cause.reason()),
                     count.sum(),
                     true)));
     Statistics statistics = options.statistics();
     if (statistics != null) {
-      readStatistics(statistics, reading);
+      readStatistics(statistics, sample);
     }
-    return statistics(reading);
+    return statistics(sample);
   }
 
-  private EngineStatistics statistics(Reading reading) throws RocksDBException {
+  private EngineStatistics statistics(Sample sample) throws RocksDBException {
     long delayed = database.getLongProperty("rocksdb.actual-delayed-write-rate");
     long stopped = database.getLongProperty("rocksdb.is-write-stopped");
     return new EngineStatistics(
-        reading.properties,
-        reading.metrics,
-        reading.usedBytes,
-        reading.unflushedBytes,
-        reading.pendingCompactionBytes,
-        (int) reading.level0Files,
+        sample.properties,
+        sample.metrics,
+        sample.usedBytes,
+        sample.unflushedBytes,
+        sample.pendingCompactionBytes,
+        (int) sample.level0Files,
         delayed > 0 || stopped > 0);
   }
 
   /** Reads the disk usage without the properties that RocksDB returns as string maps. */
-  DiskUse diskUse() throws RocksDBException {
+  EngineDiskUsage diskUse() throws RocksDBException {
     long files = 0;
-    long tables = 0;
-    for (ColumnFamilyHandle family : families) {
+    long memtableBytes = 0;
+    for (ColumnFamilyHandle cfHandle : cfHandles) {
       files +=
-          RangeEstimates.allFileBytes(database, family)
-              + database.getLongProperty(family, "rocksdb.total-blob-file-size");
-      tables += database.getLongProperty(family, "rocksdb.cur-size-all-mem-tables");
+          RangeEstimates.allFileBytes(database, cfHandle)
+              + database.getLongProperty(cfHandle, "rocksdb.total-blob-file-size");
+      memtableBytes += database.getLongProperty(cfHandle, "rocksdb.cur-size-all-mem-tables");
     }
-    return new DiskUse(files + tables, tables);
+    return new EngineDiskUsage(files + memtableBytes, memtableBytes);
   }
 
-  private void readFamily(Cf cf, Reading reading) throws RocksDBException {
+  private void readCf(Cf cf, Sample sample) throws RocksDBException {
     String name = cf.wireName();
-    long files = RangeEstimates.allFileBytes(database, families[cf.ordinal()]);
-    reading.properties.put("rocksdb.total-sst-files-size/" + name, files);
-    long blobs = reading.property(cf, "rocksdb.total-blob-file-size");
-    long tables = reading.property(cf, "rocksdb.cur-size-all-mem-tables");
-    reading.usedBytes += files + blobs + tables;
-    reading.unflushedBytes += tables;
-    reading.gauge("size_bytes", files + blobs, "type", name);
-    reading.gauge("memory_bytes", tables, "cf", name, "type", "mem-tables-all");
-    reading.gauge(
+    long files = RangeEstimates.allFileBytes(database, cfHandles[cf.ordinal()]);
+    sample.properties.put("rocksdb.total-sst-files-size/" + name, files);
+    long blobs = sample.property(cf, "rocksdb.total-blob-file-size");
+    long memtableBytes = sample.property(cf, "rocksdb.cur-size-all-mem-tables");
+    sample.usedBytes += files + blobs + memtableBytes;
+    sample.unflushedBytes += memtableBytes;
+    sample.gauge("size_bytes", files + blobs, "type", name);
+    sample.gauge("memory_bytes", memtableBytes, "cf", name, "type", "mem-tables-all");
+    sample.gauge(
         "memory_bytes",
-        reading.property(cf, "rocksdb.estimate-table-readers-mem"),
+        sample.property(cf, "rocksdb.estimate-table-readers-mem"),
         "cf",
         name,
         "type",
         "readers-mem");
-    reading.gauge(
-        "estimate_num_keys", reading.property(cf, "rocksdb.estimate-num-keys"), "cf", name);
-    long pending = reading.property(cf, "rocksdb.estimate-pending-compaction-bytes");
-    reading.pendingCompactionBytes += pending;
-    reading.gauge("pending_compaction_bytes", pending, "cf", name);
-    reading.gauge(
+    sample.gauge(
+        "estimate_num_keys", sample.property(cf, "rocksdb.estimate-num-keys"), "cf", name);
+    long pending = sample.property(cf, "rocksdb.estimate-pending-compaction-bytes");
+    sample.pendingCompactionBytes += pending;
+    sample.gauge("pending_compaction_bytes", pending, "cf", name);
+    sample.gauge(
         "num_immutable_mem_table",
-        reading.property(cf, "rocksdb.num-immutable-mem-table"),
+        sample.property(cf, "rocksdb.num-immutable-mem-table"),
         "cf",
         name);
     for (int level = 0; level < LEVELS; level++) {
-      long count = filesAt(cf, level, reading);
-      reading.gauge("num_files_at_level", count, "cf", name, "level", Integer.toString(level));
+      long count = filesAt(cf, level, sample);
+      sample.gauge("num_files_at_level", count, "cf", name, "level", Integer.toString(level));
       if (count > 0) {
-        readCompression(new Level(cf, level), count, reading);
+        readCompression(new Level(cf, level), count, sample);
       }
       if (level == 0) {
-        reading.level0Files = Math.max(reading.level0Files, count);
+        sample.level0Files = Math.max(sample.level0Files, count);
       }
     }
   }
 
-  private long filesAt(Cf cf, int level, Reading reading) throws RocksDBException {
+  private long filesAt(Cf cf, int level, Sample sample) throws RocksDBException {
     String property = "rocksdb.num-files-at-level" + level;
-    String text = database.getProperty(families[cf.ordinal()], property);
+    String text = database.getProperty(cfHandles[cf.ordinal()], property);
     long count = text == null ? 0 : Long.parseLong(text);
-    reading.properties.put(property + "/" + cf.wireName(), count);
+    sample.properties.put(property + "/" + cf.wireName(), count);
     return count;
   }
 
-  private void readCompression(Level level, long files, Reading reading) throws RocksDBException {
-    Compression known = compressions.get(level);
-    if (known == null || files <= WALKED_FILES_MAX || Math.abs(files - known.files) > files / 10) {
+  private void readCompression(Level level, long files, Sample sample) throws RocksDBException {
+    Compression cached = compressions.get(level);
+    if (cached == null || files <= MAX_FILES_ALWAYS_MEASURED || Math.abs(files - cached.files) > files / 10) {
       String ratio =
           database.getProperty(
-              families[level.cf.ordinal()], "rocksdb.compression-ratio-at-level" + level.number);
-      known = new Compression(files, ratio == null ? -1 : Double.parseDouble(ratio));
-      compressions.put(level, known);
+              cfHandles[level.cf.ordinal()], "rocksdb.compression-ratio-at-level" + level.number);
+      cached = new Compression(files, ratio == null ? -1 : Double.parseDouble(ratio));
+      compressions.put(level, cached);
     }
-    if (known.ratio >= 0) {
+    if (cached.ratio >= 0) {
       Map<String, String> labels =
           labels("cf", level.cf.wireName(), "level", Integer.toString(level.number));
-      reading.metrics.add(new EngineMetric(name("compression_ratio"), labels, known.ratio, false));
+      sample.metrics.add(new EngineMetric(name("compression_ratio"), labels, cached.ratio, false));
     }
   }
 
-  private void readCompactions(Cf cf, Reading reading) throws RocksDBException {
-    ColumnFamilyHandle family = families[cf.ordinal()];
+  private void readCompactions(Cf cf, Sample sample) throws RocksDBException {
+    ColumnFamilyHandle cfHandle = cfHandles[cf.ordinal()];
     String name = cf.wireName();
-    long done =
+    long completed =
         options.compactions().entrySet().stream()
-            .filter(count -> count.getKey().family().equals(name))
+            .filter(count -> count.getKey().cfName().equals(name))
             .mapToLong(count -> count.getValue().sum())
             .sum();
-    reading.gauge("event_total", done, "cf", name, "type", "compaction");
-    Map<String, String> stalls = database.getMapProperty(family, "rocksdb.cf-write-stall-stats");
+    sample.gauge("event_total", completed, "cf", name, "type", "compaction");
+    Map<String, String> stalls = database.getMapProperty(cfHandle, "rocksdb.cf-write-stall-stats");
     STALLS.forEach((reason, type) -> {
       String count = stalls.get(reason);
-      reading.stalls.merge(type, count == null ? 0 : Long.parseLong(count), Long::sum);
+      sample.stalls.merge(type, count == null ? 0 : Long.parseLong(count), Long::sum);
     });
   }
 
-  private static void readStatistics(Statistics statistics, Reading reading) {
+  private static void readStatistics(Statistics statistics, Sample sample) {
     for (Ticker ticker : TICKERS) {
       double count = statistics.getTickerCount(ticker.type);
       Map<String, String> labels = ticker.label.isEmpty() ? labels() : labels("type", ticker.label);
-      reading.metrics.add(new EngineMetric(name(ticker.metric), labels, count, true));
+      sample.metrics.add(new EngineMetric(name(ticker.metric), labels, count, true));
     }
     for (Histogram histogram : HISTOGRAMS) {
       HistogramData data = statistics.getHistogramData(histogram.type);
-      reading.histogram(histogram, "_median", data.getMedian());
-      reading.histogram(histogram, "_percentile95", data.getPercentile95());
-      reading.histogram(histogram, "_percentile99", data.getPercentile99());
-      reading.histogram(histogram, "_average", data.getAverage());
-      reading.histogram(histogram, "_standard_deviation", data.getStandardDeviation());
-      reading.histogram(histogram, "_max", data.getMax());
+      sample.histogram(histogram, "_median", data.getMedian());
+      sample.histogram(histogram, "_percentile95", data.getPercentile95());
+      sample.histogram(histogram, "_percentile99", data.getPercentile99());
+      sample.histogram(histogram, "_average", data.getAverage());
+      sample.histogram(histogram, "_standard_deviation", data.getStandardDeviation());
+      sample.histogram(histogram, "_max", data.getMax());
     }
   }
 
@@ -358,17 +358,17 @@ final class RocksMetrics {
     return "tikv_engine_" + metric;
   }
 
-  private static Map<String, String> labels(String... pairs) {
+  private static Map<String, String> labels(String... labelPairs) {
     Map<String, String> labels = new LinkedHashMap<>();
     labels.put("db", DB);
-    for (int i = 0; i < pairs.length; i += 2) {
-      labels.put(pairs[i], pairs[i + 1]);
+    for (int i = 0; i < labelPairs.length; i += 2) {
+      labels.put(labelPairs[i], labelPairs[i + 1]);
     }
     return labels;
   }
 
   /** Accumulates the values of one reading. */
-  private final class Reading {
+  private final class Sample {
     private final Map<String, Long> properties = new LinkedHashMap<>();
     private final List<EngineMetric> metrics = new ArrayList<>();
     private final Map<String, Long> stalls = new LinkedHashMap<>();
@@ -378,13 +378,13 @@ final class RocksMetrics {
     private long level0Files;
 
     long property(Cf cf, String property) throws RocksDBException {
-      long value = database.getLongProperty(families[cf.ordinal()], property);
+      long value = database.getLongProperty(cfHandles[cf.ordinal()], property);
       properties.put(property + "/" + cf.wireName(), value);
       return value;
     }
 
-    void gauge(String metric, long value, String... pairs) {
-      metrics.add(new EngineMetric(name(metric), labels(pairs), value, false));
+    void gauge(String metric, long value, String... labelPairs) {
+      metrics.add(new EngineMetric(name(metric), labels(labelPairs), value, false));
     }
 
     void histogram(Histogram histogram, String statistic, double value) {

@@ -49,21 +49,21 @@ final class RocksOpener {
   private RocksOpener() {}
 
   /** An open database and its CF handles, indexed by {@link Cf} ordinal. */
-  record Opened(RocksDB database, ColumnFamilyHandle[] families) {}
+  record OpenedDatabase(RocksDB database, ColumnFamilyHandle[] cfHandles) {}
 
-  static Opened open(Path path, RocksOptions options, @Nullable FileKeys keys) {
+  static OpenedDatabase open(Path path, RocksOptions options, @Nullable FileKeys keys) {
     boolean exists = EngineDirectory.exists(path);
-    boolean halfRecords = false;
+    boolean onlyPartialRecords = false;
     try {
       Files.createDirectories(path);
       if (exists) {
-        requireOwnFormat(path);
+        requireSupportedFormat(path);
         if (keys != null) {
           TornWrites.repair(path, keys);
         }
         options.manifest().check();
-        halfRecords = RecoveryLogs.prepare(path, options.files()).hasOnlyHalfRecords();
-        requireOwnFamilies(path, options);
+        onlyPartialRecords = RecoveryLogs.prepare(path, options.files()).hasOnlyPartialRecords();
+        requireExpectedCfs(path, options);
       } else {
         EngineDirectory.requireNoData(path);
         options.manifest().check();
@@ -74,13 +74,13 @@ final class RocksOpener {
     } catch (IOException e) {
       throw ioFailure(path, e);
     }
-    List<ColumnFamilyDescriptor> wanted = new ArrayList<>();
+    List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
     for (Cf cf : Cf.values()) {
-      wanted.add(new ColumnFamilyDescriptor(name(cf), options.family(cf)));
+      descriptors.add(new ColumnFamilyDescriptor(name(cf), options.cfOptions(cf)));
     }
-    Opened opened;
+    OpenedDatabase opened;
     try {
-      opened = openFamilies(path, options, wanted, halfRecords);
+      opened = openDatabase(path, options, descriptors, onlyPartialRecords);
     } catch (EngineException e) {
       if (e.kind() != EngineException.Kind.NO_SPACE) {
         throw e;
@@ -89,15 +89,15 @@ final class RocksOpener {
           .addKeyValue("path", path)
           .addKeyValue("err", e.getMessage())
           .log("disk full; opening the engine without flushing the replayed WAL");
-      keepWal(path, options);
-      opened = openFamilies(path, options, wanted, halfRecords);
+      disableFlushOnRecovery(path, options);
+      opened = openDatabase(path, options, descriptors, onlyPartialRecords);
     }
     options.manifest().advance();
     check(path, opened, options);
     return opened;
   }
 
-  private static void keepWal(Path path, RocksOptions options) {
+  private static void disableFlushOnRecovery(Path path, RocksOptions options) {
     try {
       WalSync.syncAll(path);
     } catch (IOException e) {
@@ -112,17 +112,17 @@ final class RocksOpener {
    * flushing each column family. After a crash between those steps, recovery mistakes the partial
    * record for lost data.
    *
-   * @param halfRecords whether partial records are the only invalid ones in the WAL. The retry
+   * @param onlyPartialRecords whether partial records are the only invalid ones in the WAL. The retry
    *     requires this, because the mode that ignores them would also ignore a corrupt length
    */
-  private static Opened openFamilies(
-      Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted, boolean halfRecords) {
+  private static OpenedDatabase openDatabase(
+      Path path, RocksOptions options, List<ColumnFamilyDescriptor> descriptors, boolean onlyPartialRecords) {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
-      RocksDB database = RocksDB.open(options.database(), path.toString(), wanted, handles);
-      return new Opened(database, handles.toArray(ColumnFamilyHandle[]::new));
+      RocksDB database = RocksDB.open(options.database(), path.toString(), descriptors, handles);
+      return new OpenedDatabase(database, handles.toArray(ColumnFamilyHandle[]::new));
     } catch (RocksDBException e) {
-      if (!halfRecords
+      if (!onlyPartialRecords
           || !String.valueOf(e.getMessage()).contains("beyond the point of corruption")) {
         throw openFailure(path, e);
       }
@@ -130,7 +130,7 @@ final class RocksOpener {
           .addKeyValue("path", path)
           .log("ignoring an incomplete last WAL record, probably left by a full disk");
       options.database().setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
-      return openFamilies(path, options, wanted, false);
+      return openDatabase(path, options, descriptors, false);
     }
   }
 
@@ -143,14 +143,14 @@ final class RocksOpener {
    * may be transient must not be reported as corruption.
    */
   static EngineException openFailure(Path path, RocksDBException e) {
-    String what = path + ": failed to open the engine";
+    String context = path + ": failed to open the engine";
     String message = String.valueOf(e.getMessage());
     boolean unreadable =
         (message.contains("Input/output error") || message.contains("IO error"))
             && !message.contains("No such file or directory");
     return unreadable && RocksErrors.kindOf(e) == EngineException.Kind.CORRUPTION
-        ? new EngineException(EngineException.Kind.IO, what + ": " + message, e)
-        : RocksErrors.translate(what, e);
+        ? new EngineException(EngineException.Kind.IO, context + ": " + message, e)
+        : RocksErrors.translate(context, e);
   }
 
   /**
@@ -170,10 +170,10 @@ final class RocksOpener {
     Directories.force(path);
   }
 
-  private static void requireOwnFormat(Path path) throws IOException {
+  private static void requireSupportedFormat(Path path) throws IOException {
     Path file = path.resolve(FORMAT_FILE);
     if (!Directories.mayExist(file)) {
-      throw refused(
+      throw invalidDirectory(
           path, "the RocksDB directory was not created by Rutile (no " + FORMAT_FILE + " file)");
     }
     String found = Files.readString(file, StandardCharsets.ISO_8859_1);
@@ -186,13 +186,13 @@ final class RocksOpener {
       throw new EngineException(EngineException.Kind.CORRUPTION, file + ": the file is corrupt");
     }
     if (!found.equals(FORMAT)) {
-      throw refused(
+      throw invalidDirectory(
           file,
           "unsupported format \"" + found.strip() + "\", expected \"" + FORMAT.strip() + "\"");
     }
   }
 
-  private static void requireOwnFamilies(Path path, RocksOptions options) throws IOException {
+  private static void requireExpectedCfs(Path path, RocksOptions options) throws IOException {
     Set<String> expected = new TreeSet<>();
     for (Cf cf : Cf.values()) {
       expected.add(cf.wireName());
@@ -207,8 +207,8 @@ final class RocksOpener {
     }
     // If the listing fails, RocksJava returns an empty list without the reason. Opening the
     // database then reports the error.
-    if (!found.isEmpty() && !found.equals(expected) && !isHalfCreated(path)) {
-      throw refused(path, "found column families " + found + ", expected " + expected);
+    if (!found.isEmpty() && !found.equals(expected) && !isPartiallyCreated(path)) {
+      throw invalidDirectory(path, "found column families " + found + ", expected " + expected);
     }
   }
 
@@ -216,7 +216,7 @@ final class RocksOpener {
    * Whether a crash interrupted the database's creation. RocksDB creates the column families one by
    * one, and writes its first OPTIONS file last.
    */
-  private static boolean isHalfCreated(Path path) throws IOException {
+  private static boolean isPartiallyCreated(Path path) throws IOException {
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(path, "{OPTIONS-*[0-9],*.sst,*.blob}")) {
       return !files.iterator().hasNext();
@@ -224,24 +224,24 @@ final class RocksOpener {
   }
 
   /** Checks the column family IDs and the WAL mark. Closes the database if a check fails. */
-  private static void check(Path path, Opened opened, RocksOptions options) {
+  private static void check(Path path, OpenedDatabase opened, RocksOptions options) {
     try {
       for (Cf cf : Cf.values()) {
-        int number = opened.families[cf.ordinal()].getID();
+        int number = opened.cfHandles[cf.ordinal()].getID();
         if (number != cf.ordinal()) {
-          throw refused(path, "column family " + cf.wireName() + " has unexpected ID " + number);
+          throw invalidDirectory(path, "column family " + cf.wireName() + " has unexpected ID " + number);
         }
       }
       options.wal().check(opened.database.getLatestSequenceNumber());
     } catch (EngineException | IOException e) {
-      NativeObjects.closeAll(List.of(opened.families));
+      NativeObjects.closeAll(List.of(opened.cfHandles));
       opened.database.close();
       throw e instanceof IOException io ? ioFailure(path, io) : (EngineException) e;
     }
   }
 
-  private static EngineException refused(Path path, String why) {
-    return new EngineException(EngineException.Kind.INVALID_ARGUMENT, path + ": " + why);
+  private static EngineException invalidDirectory(Path path, String reason) {
+    return new EngineException(EngineException.Kind.INVALID_ARGUMENT, path + ": " + reason);
   }
 
   private static byte[] name(Cf cf) {

@@ -48,12 +48,12 @@ final class RocksOptions implements AutoCloseable {
    * Disables RocksDB's flag for index blocks with uniformly distributed keys, because older readers
    * such as TiKV reject blocks that have it.
    */
-  private static final double NO_UNIFORM_MARK = -1;
+  private static final double DISABLE_UNIFORM_FLAG = -1;
 
   /** Passed as the estimated block size, this makes the cache's hash table grow as needed. */
   private static final long AUTOMATIC_TABLE_SIZE = 0;
 
-  private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
+  private static final double MEMTABLE_BLOOM_SIZE_RATIO = 0.01;
 
   /**
    * Effectively disables RocksDB's write slowdown. Writes must not {@linkplain WriteGuard wait
@@ -69,7 +69,7 @@ final class RocksOptions implements AutoCloseable {
   private static final int BOTTOMMOST_ZSTD_LEVEL = 1;
 
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
-  private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
+  private final Map<Cf, ColumnFamilyOptions> cfOptions = new EnumMap<>(Cf.class);
   private final DataFiles files;
   private final ManifestMark manifest;
   private final WalMark wal;
@@ -78,7 +78,7 @@ final class RocksOptions implements AutoCloseable {
   private final Cache blockCache;
   private final WriteRate writeRate;
   private final @Nullable Statistics statistics;
-  private final CompactionReports reports = new CompactionReports();
+  private final CompactionListener compactionListener = new CompactionListener();
   private final @Nullable EncryptedEnvironment environment;
 
   /**
@@ -100,13 +100,13 @@ final class RocksOptions implements AutoCloseable {
         own(new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
     statistics = config.statistics() ? own(new Statistics()) : null;
     writeRate = own(new WriteRate(config.rateBytesPerSecond()));
-    database = own(emptyDatabase());
-    fillDatabase(config);
+    database = own(baseDbOptions());
+    configureDbOptions(config);
     if (environment != null) {
-      environment.useFor(database);
+      environment.applyTo(database);
     }
     for (Cf cf : Cf.values()) {
-      families.put(cf, family(config.of(cf), cf == Cf.WRITE, filters.get(cf)));
+      cfOptions.put(cf, cfOptions(config.of(cf), cf == Cf.WRITE, filters.get(cf)));
     }
     own(ExitHandler.trackEngine(keys != null));
   }
@@ -119,8 +119,8 @@ final class RocksOptions implements AutoCloseable {
     return database;
   }
 
-  ColumnFamilyOptions family(Cf cf) {
-    ColumnFamilyOptions options = families.get(cf);
+  ColumnFamilyOptions cfOptions(Cf cf) {
+    ColumnFamilyOptions options = cfOptions.get(cf);
     if (options == null) {
       throw new IllegalStateException("no options for column family " + cf);
     }
@@ -133,8 +133,8 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /** The number of compactions, by CF and reason. */
-  Map<CompactionReports.Cause, LongAdder> compactions() {
-    return reports.counts();
+  Map<CompactionListener.CountKey, LongAdder> compactions() {
+    return compactionListener.counts();
   }
 
   ManifestMark manifest() {
@@ -177,7 +177,7 @@ final class RocksOptions implements AutoCloseable {
     return object;
   }
 
-  private void fillDatabase(RocksConfig config) {
+  private void configureDbOptions(RocksConfig config) {
     database
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
@@ -203,7 +203,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
-    database.setListeners(List.of(own(reports), manifest, writeRate, walSync));
+    database.setListeners(List.of(own(compactionListener), manifest, writeRate, walSync));
     BackgroundErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
@@ -211,7 +211,7 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  static DBOptions emptyDatabase() {
+  static DBOptions baseDbOptions() {
     Properties options = new Properties();
     // Otherwise recovery skips a WAL that is missing or cut short, and replays the later ones.
     options.setProperty("track_and_verify_wals_in_manifest", "true");
@@ -222,30 +222,30 @@ final class RocksOptions implements AutoCloseable {
    * Applies the options that only the C API can set. That API has no type for CF options, so they
    * are set on a temporary {@code Options}.
    */
-  private ColumnFamilyOptions emptyFamily(boolean versioned, @Nullable CompactionFilter filter) {
+  private ColumnFamilyOptions baseCfOptions(boolean versioned, @Nullable CompactionFilter filter) {
     try (ColumnFamilyOptions plain =
-            ColumnFamilyOptions.getColumnFamilyOptionsFromProps(withoutSetters());
-        DBOptions any = new DBOptions();
-        Options carrier = new Options(any, plain)) {
+            ColumnFamilyOptions.getColumnFamilyOptionsFromProps(propertiesWithoutSetters());
+        DBOptions dbOptions = new DBOptions();
+        Options combined = new Options(dbOptions, plain)) {
       if (versioned) {
-        RowPrefix.install(carrier);
+        RowPrefix.install(combined);
       }
       if (filter != null) {
-        NativeCompactionFilters.install(carrier, filter);
+        NativeCompactionFilters.install(combined, filter);
       }
-      return new ColumnFamilyOptions(carrier);
+      return new ColumnFamilyOptions(combined);
     }
   }
 
   /** Options for which RocksJava has no setter. */
-  private static Properties withoutSetters() {
+  private static Properties propertiesWithoutSetters() {
     Properties options = new Properties();
     // Evicts the blocks of obsolete files immediately, instead of when the cache is full.
     options.setProperty("uncache_aggressiveness", "300");
     return options;
   }
 
-  private ColumnFamilyOptions family(
+  private ColumnFamilyOptions cfOptions(
       CfConfig config, boolean versioned, @Nullable CompactionFilter filter) {
     BlockBasedTableConfig table = new BlockBasedTableConfig();
     table
@@ -254,7 +254,7 @@ final class RocksOptions implements AutoCloseable {
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
         .setPinL0FilterAndIndexBlocksInCache(true)
-        .setUniformCvThreshold(NO_UNIFORM_MARK)
+        .setUniformCvThreshold(DISABLE_UNIFORM_FLAG)
         .setWholeKeyFiltering(!versioned);
     if (config.bloomBitsPerKey() > 0) {
       table.setFilterPolicy(own(new BloomFilter(config.bloomBitsPerKey(), false)));
@@ -263,7 +263,7 @@ final class RocksOptions implements AutoCloseable {
       // is never cached, and every lookup would read it.
       table.setPartitionFilters(true).setIndexType(IndexType.kTwoLevelIndexSearch);
     }
-    ColumnFamilyOptions options = own(emptyFamily(versioned, filter));
+    ColumnFamilyOptions options = own(baseCfOptions(versioned, filter));
     BlockReader.pinOptions(options, table);
     options
         .setTableFormatConfig(table)
@@ -285,7 +285,7 @@ final class RocksOptions implements AutoCloseable {
         .setBottommostCompressionType(compression(config.bottommostCompression()))
         // Avoids the skip list search for a key that is not in the memtable.
         .setMemtableWholeKeyFiltering(!versioned)
-        .setMemtablePrefixBloomSizeRatio(FILTER_SHARE_OF_MEMTABLE)
+        .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SIZE_RATIO)
         // By default, RocksDB rewrites every file after 30 days.
         .setTtl(0)
         .setPeriodicCompactionSeconds(0);

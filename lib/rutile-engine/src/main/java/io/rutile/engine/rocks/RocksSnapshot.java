@@ -28,7 +28,7 @@ import org.rocksdb.Snapshot;
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** The maximum number of idle cursors in each pool. */
-  private static final int IDLE_MAX = Threshold.of(64);
+  private static final int MAX_IDLE_CURSORS = Threshold.of(64);
 
   /**
    * The expected number of concurrent readers. A snapshot is shared, so every CPU may be using one
@@ -46,7 +46,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** A cursor keeps its read tier, so cache-only cursors have a second set of pools. */
   private static final int POOLS_PER_TIER = RANGE_POOLS + Cf.values().length;
 
-  private final int poolSize = Math.min(IDLE_MAX, CONCURRENT_READERS);
+  private final int poolSize = Math.min(MAX_IDLE_CURSORS, CONCURRENT_READERS);
   private final AtomicReferenceArray<@Nullable RocksCursor> idle =
       new AtomicReferenceArray<>(2 * POOLS_PER_TIER * poolSize);
   private final Snapshot snapshot;
@@ -108,28 +108,28 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     int slot = gate().enter();
     try {
-      GuardedIterator iterator = range(cf, lower, upper, options);
+      GuardedIterator iterator = rangeIterator(cf, lower, upper, options);
       if (CacheOnlyReads.isActive()) {
         return BlockReader.iteratorOnly(iterator); // The block reader would open files.
       }
-      BlockReader.GuardedSnapshot at = new BlockReader.GuardedSnapshot(snapshot, gate());
-      return engine().blocks().cursor(iterator, at, cf, lower, upper, options);
+      BlockReader.GuardedSnapshot guarded = new BlockReader.GuardedSnapshot(snapshot, gate());
+      return engine().blockReader().cursor(iterator, guarded, cf, lower, upper, options);
     } finally {
       gate().exit(slot);
     }
   }
 
-  private GuardedIterator range(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    if (!options.fillCache() || options.readaheadBytes() > 0 || !IteratorBounds.fit(lower, upper)) {
+  private GuardedIterator rangeIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    if (!options.fillCache() || options.readaheadBytes() > 0 || !IteratorBounds.canHold(lower, upper)) {
       return engine().open(cf, lower, upper, options, snapshot);
     }
     int pool = poolOf(RANGE_POOLS + cf.ordinal());
     RocksCursor cursor = takeIdle(pool);
     if (cursor == null) {
-      cursor = engine().open(cf, lower, upper, options, snapshot, CursorOptions.Use.POOLED_RANGE);
+      cursor = engine().open(cf, lower, upper, options, snapshot, CursorOptions.Kind.POOLED_RANGE);
     } else {
       cursor.setBounds(lower, upper);
     }
@@ -137,24 +137,24 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return lend(cf, cf.ordinal(), CursorOptions.Use.NEARBY);
+  public PrefixCursor prefixCursor(Cf cf) {
+    return borrowPrefixCursor(cf, cf.ordinal(), CursorOptions.Kind.PREFIX);
   }
 
   @Override
-  public PrefixCursor versions() {
+  public PrefixCursor versionCursor() {
     return RowPrefix.isAvailable()
-        ? lend(Cf.WRITE, ROW_POOL, CursorOptions.Use.ROW)
-        : nearby(Cf.WRITE);
+        ? borrowPrefixCursor(Cf.WRITE, ROW_POOL, CursorOptions.Kind.ROW)
+        : prefixCursor(Cf.WRITE);
   }
 
-  private PrefixCursor lend(Cf cf, int kind, CursorOptions.Use use) {
-    int pool = poolOf(kind);
+  private PrefixCursor borrowPrefixCursor(Cf cf, int basePool, CursorOptions.Kind cursorKind) {
+    int pool = poolOf(basePool);
     int slot = gate().enter();
     try {
       RocksCursor cursor = takeIdle(pool);
       if (cursor == null) {
-        cursor = engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use);
+        cursor = engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, cursorKind);
       }
       return new PooledPrefixCursor(this, cf, pool, cursor);
     } finally {
@@ -162,8 +162,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     }
   }
 
-  private static int poolOf(int kind) {
-    return CacheOnlyReads.isActive() ? POOLS_PER_TIER + kind : kind;
+  private static int poolOf(int basePool) {
+    return CacheOnlyReads.isActive() ? POOLS_PER_TIER + basePool : basePool;
   }
 
   private @Nullable RocksCursor takeIdle(int pool) {
@@ -181,7 +181,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   /** A cursor over [lower, upper) with no limit on skipped entries. */
-  RocksCursor within(Cf cf, byte[] lower, byte[] upper) {
+  RocksCursor boundedCursor(Cf cf, byte[] lower, byte[] upper) {
     int slot = gate().enter();
     try {
       return engine().open(cf, lower, upper, ReadOptions.DEFAULT, snapshot);
@@ -191,13 +191,13 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   /** Returns a cursor to its pool, or closes it. */
-  void giveBack(int pool, RocksCursor cursor) {
-    if (!cursor.isReusable() || !keep(pool, cursor)) {
+  void returnToPool(int pool, RocksCursor cursor) {
+    if (!cursor.isReusable() || !tryAddToPool(pool, cursor)) {
       cursor.close();
     }
   }
 
-  private boolean keep(int pool, RocksCursor cursor) {
+  private boolean tryAddToPool(int pool, RocksCursor cursor) {
     int slot = gate().tryEnter();
     if (slot < 0) {
       return false;

@@ -21,7 +21,7 @@ import org.rocksdb.SstFileReaderIterator;
 final class RocksSstReader extends NativeChild implements SstReader {
   private final Path file;
   private final Options options;
-  private final org.rocksdb.ReadOptions reads =
+  private final org.rocksdb.ReadOptions readOptions =
       new org.rocksdb.ReadOptions().setVerifyChecksums(true).setFillCache(false);
   private final SstFileReader reader;
   private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
@@ -46,8 +46,8 @@ final class RocksSstReader extends NativeChild implements SstReader {
   public EngineIterator iterator() {
     int slot = gate().enter();
     try {
-      SstFileReaderIterator handle = reader.newIterator(reads);
-      RocksCursor cursor = engine().adopt(new RocksCursor(engine(), handle, List.of()));
+      SstFileReaderIterator handle = reader.newIterator(readOptions);
+      RocksCursor cursor = engine().register(new RocksCursor(engine(), handle, List.of()));
       cursors.add(cursor);
       return cursor;
     } finally {
@@ -82,6 +82,6 @@ final class RocksSstReader extends NativeChild implements SstReader {
   @Override
   void free() {
     cursors.forEach(RocksCursor::close);
-    NativeObjects.closeAll(List.of(reader, reads, options));
+    NativeObjects.closeAll(List.of(reader, readOptions, options));
   }
 }

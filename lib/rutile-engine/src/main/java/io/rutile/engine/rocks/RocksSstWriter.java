@@ -32,16 +32,16 @@ final class RocksSstWriter extends NativeChild implements SstWriter {
 
   RocksSstWriter(
       RocksKvEngine engine,
-      DBOptions database,
-      ColumnFamilyOptions family,
+      DBOptions dbOptions,
+      ColumnFamilyOptions cfOptions,
       Path file,
       SstCompression compression) {
     super(engine, new UseGate("the writer of " + file, 1));
     this.file = file;
-    this.options = new Options(database, family);
-    compress(compression);
+    this.options = new Options(dbOptions, cfOptions);
+    setCompression(compression);
     // Otherwise finish() syncs the whole file at once, and the Raft log's syncs wait behind it.
-    environment.setBytesPerSync(database.bytesPerSync());
+    environment.setBytesPerSync(dbOptions.bytesPerSync());
     this.writer = new SstFileWriter(environment, options);
     try {
       writer.open(file.toString());
@@ -51,10 +51,10 @@ final class RocksSstWriter extends NativeChild implements SstWriter {
     }
   }
 
-  private void compress(SstCompression compression) {
+  private void setCompression(SstCompression compression) {
     CompressionType type =
         switch (compression.type()) {
-          case FAMILY -> null;
+          case CF_DEFAULT -> null;
           case LZ4 -> CompressionType.LZ4_COMPRESSION;
           case SNAPPY -> CompressionType.SNAPPY_COMPRESSION;
           case ZSTD -> CompressionType.ZSTD_COMPRESSION;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class WalArchive {
   /**
-   * A nonzero TTL turns archiving on. RocksDB deletes expired files itself if {@link #empty} is not
+   * A nonzero TTL turns archiving on. RocksDB deletes expired files itself if {@link #deleteArchivedFiles} is not
    * called.
    */
   static final long TTL_SECONDS = 60;
@@ -34,7 +34,7 @@ final class WalArchive {
    * Deletes the archived WAL files. Recreates the directory if someone has removed it, since
    * RocksDB would otherwise keep its old WAL files.
    */
-  void empty() {
+  void deleteArchivedFiles() {
     try {
       if (Files.notExists(directory)) {
         Files.createDirectory(directory);
@@ -55,7 +55,7 @@ final class WalArchive {
 
   /** Empties and removes the archive directory. Called after the database has closed. */
   void remove() {
-    empty();
+    deleteArchivedFiles();
     try {
       Files.deleteIfExists(directory);
     } catch (IOException e) {

@@ -59,15 +59,15 @@ final class WriteGuard implements AutoCloseable {
       Path directory,
       RocksDB database,
       RocksCalls calls,
-      RocksOptions fixed,
+      RocksOptions rocksOptions,
       LiveOptions options,
       Clock clock) {
     this.directory = directory;
     this.database = database;
     this.calls = calls;
-    this.encrypted = fixed.files() instanceof EncryptedFiles;
+    this.encrypted = rocksOptions.files() instanceof EncryptedFiles;
     this.options = options;
-    this.mark = fixed.wal();
+    this.mark = rocksOptions.wal();
     this.memtables = new MemtableLimit(database, options.current().dbWriteBufferBytes());
     this.clock = clock;
   }
@@ -126,9 +126,9 @@ final class WriteGuard implements AutoCloseable {
   }
 
   /** Runs a flush, or a call that may start with one. */
-  void flush(String failure, RocksCalls.Action action) {
+  void flush(String errorMessage, RocksCalls.Action action) {
     requireSpaceToFlush();
-    calls.run(failure, action);
+    calls.run(errorMessage, action);
   }
 
   boolean hasSpaceToFlush() {
@@ -143,9 +143,9 @@ final class WriteGuard implements AutoCloseable {
     }
   }
 
-  private void run(String failure, RocksCalls.Action action) {
+  private void run(String errorMessage, RocksCalls.Action action) {
     try {
-      calls.run(failure, action);
+      calls.run(errorMessage, action);
     } catch (EngineException e) {
       if (e.kind() != EngineException.Kind.NO_SPACE) {
         throw e;
@@ -153,7 +153,7 @@ final class WriteGuard implements AutoCloseable {
       if (String.valueOf(e.getMessage()).contains(".log: ")) {
         appendFailed = true;
       }
-      if (isOverdue()) {
+      if (isResumeOverdue()) {
         throw new EngineException(
             EngineException.Kind.IO,
             directory + ": RocksDB did not resume after the disk was full; restart the store",
@@ -163,7 +163,7 @@ final class WriteGuard implements AutoCloseable {
     }
   }
 
-  private synchronized boolean isOverdue() {
+  private synchronized boolean isResumeOverdue() {
     long now = clock.monotonicNanos();
     if (!resumable) {
       resumableSinceNanos = now;

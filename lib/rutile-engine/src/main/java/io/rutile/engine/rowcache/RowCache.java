@@ -32,17 +32,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowCache implements CachedRows, WriteTracker {
   /** Larger rows are not cached: copying them costs more than the lookup. */
-  private static final int ROW_BYTES_MAX = Threshold.of(4 << 10);
+  private static final int MAX_ROW_BYTES = Threshold.of(4 << 10);
 
   /** The expected size of a row, which sizes the admission table. */
-  private static final int ROW_BYTES_EXPECTED = 128;
+  private static final int EXPECTED_ROW_BYTES = 128;
 
-  private static final int OFFERS_MAX = 1 << 24;
-  private static final int SHARD_BYTES_MIN = 1 << 20;
-  private static final int SHARDS_MAX = 64;
+  private static final int MAX_ADMISSION_SLOTS = 1 << 24;
+  private static final int MIN_SHARD_BYTES = 1 << 20;
+  private static final int MAX_SHARDS = 64;
 
   /** With more stale ranges than this, the whole cache is dropped instead. */
-  private static final int STALE_RANGES_MAX = Threshold.of(1024);
+  private static final int MAX_STALE_RANGES = Threshold.of(1024);
 
   /** The number of bytes that one call of {@link #purge} examines. */
   private static final int PURGE_BYTES = Threshold.of(16 << 20);
@@ -74,12 +74,12 @@ public final class RowCache implements CachedRows, WriteTracker {
    *     per row
    */
   public RowCache(long capacityBytes) {
-    int count = Integer.highestOneBit(Math.clamp(capacityBytes / SHARD_BYTES_MIN, 1, SHARDS_MAX));
+    int count = Integer.highestOneBit(Math.clamp(capacityBytes / MIN_SHARD_BYTES, 1, MAX_SHARDS));
     this.shards = new RowShard[count];
     Arrays.setAll(shards, i -> new RowShard(marks, capacityBytes / count, RowPage::new));
     this.offeredOnce =
         new byte
-            [Integer.highestOneBit(Math.clamp(capacityBytes / ROW_BYTES_EXPECTED, 1, OFFERS_MAX))];
+            [Integer.highestOneBit(Math.clamp(capacityBytes / EXPECTED_ROW_BYTES, 1, MAX_ADMISSION_SLOTS))];
   }
 
   @Override
@@ -117,7 +117,7 @@ public final class RowCache implements CachedRows, WriteTracker {
    */
   public void offer(long time, Cf cf, byte[] key, CachedRow row) {
     long hash = BytesHash.of(key);
-    if (key.length + row.value().length <= ROW_BYTES_MAX
+    if (key.length + row.value().length <= MAX_ROW_BYTES
         && (shardOf(hash).isMostlyEmpty() || offeredBefore(hash))) {
       shardOf(hash).offer(time, /* byWriter= */ false, hash, cf, key, row);
     }
@@ -127,11 +127,11 @@ public final class RowCache implements CachedRows, WriteTracker {
   public Pending beginWrite(EncodedBatch batch) {
     TouchedRows touched = new TouchedRows(batch);
     batch.forEachInPlace(touched);
-    if (touched.all) {
+    if (touched.touchesAllRows) {
       return beginAll();
     }
     Pending ranges = touched.ranges.isEmpty() ? Pending.NONE : beginRanges(touched.ranges);
-    long began = marks.now();
+    long startTime = marks.now();
     for (int i = 0; i < touched.count; i++) {
       if (!beginRow(touched.hashes[i])) {
         touched.puts[i] = null;
@@ -140,7 +140,7 @@ public final class RowCache implements CachedRows, WriteTracker {
     return succeeded -> {
       try {
         if (succeeded) {
-          writeThrough(touched, began);
+          writeThrough(touched, startTime);
         }
       } finally {
         ranges.end(succeeded);
@@ -156,12 +156,12 @@ public final class RowCache implements CachedRows, WriteTracker {
    * Caches the new values of rows that were cached before. A row that the batch changes twice has
    * two writes in flight on its mark, and so is not cached.
    */
-  private void writeThrough(TouchedRows touched, long began) {
+  private void writeThrough(TouchedRows touched, long startTime) {
     for (int i = 0; i < touched.count; i++) {
       TouchedRows.Put put = touched.puts[i];
-      if (put != null && put.sizeBytes() <= ROW_BYTES_MAX) {
+      if (put != null && put.sizeBytes() <= MAX_ROW_BYTES) {
         long hash = touched.hashes[i];
-        shardOf(hash).offer(began, /* byWriter= */ true, hash, Cf.DEFAULT, put.key(), put.row());
+        shardOf(hash).offer(startTime, /* byWriter= */ true, hash, Cf.DEFAULT, put.key(), put.row());
       }
     }
   }
@@ -177,7 +177,7 @@ public final class RowCache implements CachedRows, WriteTracker {
 
   private synchronized Pending beginRanges(List<KeyRange> ranges) {
     StaleRanges waiting = stale.waiting;
-    if (waiting.size() + ranges.size() > STALE_RANGES_MAX) {
+    if (waiting.size() + ranges.size() > MAX_STALE_RANGES) {
       return beginAll();
     }
     for (KeyRange range : ranges) {

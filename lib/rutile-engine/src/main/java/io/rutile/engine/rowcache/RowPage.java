@@ -19,17 +19,17 @@ import java.util.Arrays;
 final class RowPage {
   static final int BYTES = 32 << 10;
 
-  private static final int FAMILY = 1;
-  private static final int KEY_LENGTH = 2;
-  private static final int VALUE_LENGTH = 4;
-  private static final int VERSION = 6;
-  private static final int KEY = 14;
+  private static final int CF_OFFSET = 1;
+  private static final int KEY_LENGTH_OFFSET = 2;
+  private static final int VALUE_LENGTH_OFFSET = 4;
+  private static final int VERSION_OFFSET = 6;
+  private static final int KEY_OFFSET = 14;
 
   private final ByteBuffer bytes = ByteBuffer.allocateDirect(BYTES);
   private int end;
 
   static int sizeOf(byte[] key, CachedRow row) {
-    return KEY + key.length + row.value().length;
+    return KEY_OFFSET + key.length + row.value().length;
   }
 
   /** The offset after the last row. */
@@ -39,45 +39,45 @@ final class RowPage {
 
   /** Adds a row for which there is room; returns its offset. */
   int add(Cf cf, byte[] key, CachedRow row) {
-    int at = end;
+    int offset = end;
     byte[] value = row.value();
     bytes
-        .put(at, (byte) 0)
-        .put(at + FAMILY, (byte) cf.ordinal())
-        .putChar(at + KEY_LENGTH, (char) key.length)
-        .putChar(at + VALUE_LENGTH, (char) value.length)
-        .putLong(at + VERSION, row.version())
-        .put(at + KEY, key)
-        .put(at + KEY + key.length, value);
+        .put(offset, (byte) 0)
+        .put(offset + CF_OFFSET, (byte) cf.ordinal())
+        .putChar(offset + KEY_LENGTH_OFFSET, (char) key.length)
+        .putChar(offset + VALUE_LENGTH_OFFSET, (char) value.length)
+        .putLong(offset + VERSION_OFFSET, row.version())
+        .put(offset + KEY_OFFSET, key)
+        .put(offset + KEY_OFFSET + key.length, value);
     end += sizeOf(key, row);
-    return at;
+    return offset;
   }
 
-  boolean matches(int at, Cf cf, byte[] key) {
-    return bytes.get(at + FAMILY) == cf.ordinal() && Arrays.equals(key(at), key);
+  boolean matches(int offset, Cf cf, byte[] key) {
+    return bytes.get(offset + CF_OFFSET) == cf.ordinal() && Arrays.equals(key(offset), key);
   }
 
   /** Copies the row and sets its reference bit. Racing readers all write the same value. */
-  CachedRow read(int at) {
-    if (!isReferenced(at)) {
-      bytes.put(at, (byte) 1);
+  CachedRow read(int offset) {
+    if (!isReferenced(offset)) {
+      bytes.put(offset, (byte) 1);
     }
-    byte[] value = new byte[bytes.getChar(at + VALUE_LENGTH)];
-    bytes.get(at + KEY + bytes.getChar(at + KEY_LENGTH), value);
-    return new CachedRow(bytes.getLong(at + VERSION), value);
+    byte[] value = new byte[bytes.getChar(offset + VALUE_LENGTH_OFFSET)];
+    bytes.get(offset + KEY_OFFSET + bytes.getChar(offset + KEY_LENGTH_OFFSET), value);
+    return new CachedRow(bytes.getLong(offset + VERSION_OFFSET), value);
   }
 
-  boolean isReferenced(int at) {
-    return bytes.get(at) != 0;
+  boolean isReferenced(int offset) {
+    return bytes.get(offset) != 0;
   }
 
-  long hash(int at) {
-    byte[] key = key(at);
+  long hash(int offset) {
+    byte[] key = key(offset);
     return BytesHash.of(key);
   }
 
-  int size(int at) {
-    return KEY + bytes.getChar(at + KEY_LENGTH) + bytes.getChar(at + VALUE_LENGTH);
+  int size(int offset) {
+    return KEY_OFFSET + bytes.getChar(offset + KEY_LENGTH_OFFSET) + bytes.getChar(offset + VALUE_LENGTH_OFFSET);
   }
 
   /** Frees all space. The rows stay readable, and can be reinserted in their original order. */
@@ -88,17 +88,17 @@ final class RowPage {
   /**
    * Reinserts a row from before the last {@link #rewind}, unreferenced, and returns its new offset.
    */
-  int reinsert(int from) {
-    int at = end;
-    end += size(from);
-    byte[] row = new byte[end - at];
-    bytes.get(from, row).put(at, row).put(at, (byte) 0);
-    return at;
+  int reinsert(int oldOffset) {
+    int offset = end;
+    end += size(oldOffset);
+    byte[] row = new byte[end - offset];
+    bytes.get(oldOffset, row).put(offset, row).put(offset, (byte) 0);
+    return offset;
   }
 
-  byte[] key(int at) {
-    byte[] key = new byte[bytes.getChar(at + KEY_LENGTH)];
-    bytes.get(at + KEY, key);
+  byte[] key(int offset) {
+    byte[] key = new byte[bytes.getChar(offset + KEY_LENGTH_OFFSET)];
+    bytes.get(offset + KEY_OFFSET, key);
     return key;
   }
 }

@@ -35,18 +35,18 @@ final class RowShard {
   /** Page and offset by the low half of the hash. On a collision, only one row is kept. */
   private Int2IntHashMap locations = new Int2IntHashMap(ABSENT);
 
-  /** The value of {@link WriteMarks#markOfAll} at which the cached rows are valid. */
-  private long markOfAll;
+  /** The value of {@link WriteMarks#globalMark} at which the cached rows are valid. */
+  private long globalMark;
 
-  private int pagesMax;
+  private int maxPages;
   private long liveBytes;
-  private int filling;
-  private int swept;
+  private int currentPage;
+  private int lastSweptPage;
 
   RowShard(WriteMarks marks, long capacityBytes, Supplier<RowPage> allocator) {
     this.marks = marks;
     this.allocator = allocator;
-    this.pagesMax = Math.clamp(capacityBytes / RowPage.BYTES, 1, Integer.MAX_VALUE / RowPage.BYTES);
+    this.maxPages = Math.clamp(capacityBytes / RowPage.BYTES, 1, Integer.MAX_VALUE / RowPage.BYTES);
   }
 
   /** Returns the total size of the pages; approximate during concurrent writes. */
@@ -58,7 +58,7 @@ final class RowShard {
    * Whether fewer than a quarter of the pages are allocated; approximate during concurrent writes.
    */
   boolean isMostlyEmpty() {
-    return pages.size() < pagesMax / 4;
+    return pages.size() < maxPages / 4;
   }
 
   @Nullable CachedRow find(long hash, Cf cf, byte[] key) {
@@ -68,12 +68,12 @@ final class RowShard {
     }
     try {
       int location = locations.get((int) hash);
-      if (location == ABSENT || markOfAll != marks.markOfAll()) {
+      if (location == ABSENT || globalMark != marks.globalMark()) {
         return null;
       }
       RowPage page = pages.get(location / RowPage.BYTES);
-      int at = location % RowPage.BYTES;
-      return page.matches(at, cf, key) ? page.read(at) : null;
+      int offset = location % RowPage.BYTES;
+      return page.matches(offset, cf, key) ? page.read(offset) : null;
     } finally {
       lock.unlockRead(stamp);
     }
@@ -92,21 +92,21 @@ final class RowShard {
       return;
     }
     try {
-      long all = marks.markOfAll();
-      if (!WriteMarks.isCurrent(all, time, 0)
-          || !WriteMarks.isCurrent(marks.markOfRanges(), time, 0)
+      long currentGlobalMark = marks.globalMark();
+      if (!WriteMarks.isCurrent(currentGlobalMark, time, 0)
+          || !WriteMarks.isCurrent(marks.rangeMark(), time, 0)
           || !WriteMarks.isCurrent(marks.mark(hash), time, byWriter ? 1 : 0)) {
         return;
       }
-      if (all != markOfAll) {
-        reset(all);
+      if (currentGlobalMark != globalMark) {
+        reset(currentGlobalMark);
       }
       int size = RowPage.sizeOf(key, row);
       // Allocating direct memory can wait for a garbage collection, so only readers allocate pages.
-      if (findRoom(size, !byWriter)) {
-        forget(
+      if (makeRoom(size, !byWriter)) {
+        subtractLiveBytes(
             locations.put(
-                (int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
+                (int) hash, currentPage * RowPage.BYTES + pages.get(currentPage).add(cf, key, row)));
         liveBytes += size;
       }
     } finally {
@@ -119,7 +119,7 @@ final class RowShard {
     long stamp = lock.writeLock();
     try {
       int location = locations.remove((int) hash);
-      forget(location);
+      subtractLiveBytes(location);
       return location != ABSENT;
     } finally {
       lock.unlockWrite(stamp);
@@ -131,16 +131,16 @@ final class RowShard {
    * rows never move between pages.
    */
   void purge(StaleRanges stale) {
-    for (int number = 0; ; number++) {
+    for (int pageIndex = 0; ; pageIndex++) {
       long stamp = lock.writeLock();
       try {
-        if (number == pages.size()) {
+        if (pageIndex == pages.size()) {
           return;
         }
-        RowPage page = pages.get(number);
-        for (int at = 0; at < page.end(); at += page.size(at)) {
-          if (stale.touches(page.key(at))) {
-            forget(locations.remove((int) page.hash(at)));
+        RowPage page = pages.get(pageIndex);
+        for (int offset = 0; offset < page.end(); offset += page.size(offset)) {
+          if (stale.touches(page.key(offset))) {
+            subtractLiveBytes(locations.remove((int) page.hash(offset)));
           }
         }
       } finally {
@@ -149,14 +149,14 @@ final class RowShard {
     }
   }
 
-  private void forget(int location) {
+  private void subtractLiveBytes(int location) {
     if (location != ABSENT) {
       liveBytes -= pages.get(location / RowPage.BYTES).size(location % RowPage.BYTES);
     }
   }
 
-  private void reset(long all) {
-    markOfAll = all;
+  private void reset(long currentGlobalMark) {
+    globalMark = currentGlobalMark;
     locations = new Int2IntHashMap(ABSENT);
     pages.forEach(RowPage::rewind);
     liveBytes = 0;
@@ -165,19 +165,19 @@ final class RowShard {
   /**
    * Tries to make room for a row. Sweeps at most one page, so that the lock is never held for long.
    */
-  private boolean findRoom(int size, boolean mayAllocate) {
+  private boolean makeRoom(int size, boolean mayAllocate) {
     if (hasRoom(size)) {
       return true;
     }
-    boolean crowded = 4 * liveBytes >= 3 * bytes();
-    if (crowded && pages.size() < pagesMax) {
+    boolean mostlyLive = 4 * liveBytes >= 3 * bytes();
+    if (mostlyLive && pages.size() < maxPages) {
       if (mayAllocate) {
         grow();
       }
     } else if (!pages.isEmpty()) {
-      swept = (swept + 1) % pages.size();
-      filling = swept;
-      sweep(swept, crowded);
+      lastSweptPage = (lastSweptPage + 1) % pages.size();
+      currentPage = lastSweptPage;
+      sweep(lastSweptPage, mostlyLive);
     }
     return hasRoom(size);
   }
@@ -189,32 +189,32 @@ final class RowShard {
   private void grow() {
     try {
       pages.add(allocator.get());
-      filling = pages.size() - 1;
+      currentPage = pages.size() - 1;
     } catch (OutOfMemoryError e) {
-      pagesMax = pages.size();
+      maxPages = pages.size();
       LOG.atWarn().setCause(e).log("out of memory; a row cache shard stops growing");
     }
   }
 
   private boolean hasRoom(int size) {
-    return !pages.isEmpty() && pages.get(filling).end() + size <= RowPage.BYTES;
+    return !pages.isEmpty() && pages.get(currentPage).end() + size <= RowPage.BYTES;
   }
 
-  private void sweep(int number, boolean crowded) {
-    RowPage page = pages.get(number);
-    int first = number * RowPage.BYTES;
+  private void sweep(int pageIndex, boolean mostlyLive) {
+    RowPage page = pages.get(pageIndex);
+    int first = pageIndex * RowPage.BYTES;
     int end = page.end();
     page.rewind();
-    for (int at = 0, size; at < end; at += size) {
-      size = page.size(at);
-      int hash = (int) page.hash(at);
-      if (locations.get(hash) != first + at) {
+    for (int offset = 0, size; offset < end; offset += size) {
+      size = page.size(offset);
+      int hash = (int) page.hash(offset);
+      if (locations.get(hash) != first + offset) {
         continue;
       }
-      if (crowded && !page.isReferenced(at)) {
-        forget(locations.remove(hash));
+      if (mostlyLive && !page.isReferenced(offset)) {
+        subtractLiveBytes(locations.remove(hash));
       } else {
-        locations.put(hash, first + page.reinsert(at));
+        locations.put(hash, first + page.reinsert(offset));
       }
     }
   }

@@ -28,11 +28,11 @@ final class StaleRanges {
     if (Bytes.compare(start, end) >= 0) {
       return this;
     }
-    SortedTree.Node<byte[]> first = ends.atOrBefore(start);
+    SortedTree.Node<byte[]> first = ends.floorEntry(start);
     if (first != null && Bytes.compare(first.value, start) >= 0) {
       start = first.key;
     }
-    SortedTree.Node<byte[]> last = ends.atOrBefore(end);
+    SortedTree.Node<byte[]> last = ends.floorEntry(end);
     if (last != null && Bytes.compare(last.value, end) > 0) {
       end = last.value;
     }
@@ -45,8 +45,8 @@ final class StaleRanges {
       return false;
     }
     byte[] key = KeyCodec.dataKey(row);
-    SortedTree.Node<byte[]> before = ends.atOrBefore(key);
-    SortedTree.Node<byte[]> after = ends.after(key);
+    SortedTree.Node<byte[]> before = ends.floorEntry(key);
+    SortedTree.Node<byte[]> after = ends.higherEntry(key);
     return (before != null && Bytes.compare(key, before.value) < 0)
         || (after != null && Arrays.mismatch(key, after.key) == key.length);
   }

@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>Thread-safe and lock-free.
  */
 final class WriteMarks {
-  private static final int MARKS_LOG = Threshold.of(14);
-  private static final int MARKS = 1 << MARKS_LOG;
+  private static final int MARK_INDEX_BITS = Threshold.of(14);
+  private static final int MARKS = 1 << MARK_INDEX_BITS;
 
   /** The bits of a mark that count writes in flight; the others hold the time. */
   private static final int COUNT_BITS = 20;
@@ -32,12 +32,12 @@ final class WriteMarks {
   private static final long COUNT_MASK = (1L << COUNT_BITS) - 1;
 
   private final AtomicLongArray marks = new AtomicLongArray(MARKS);
-  private final AtomicLong everything = new AtomicLong();
-  private final AtomicLong ranges = new AtomicLong();
+  private final AtomicLong globalMark = new AtomicLong();
+  private final AtomicLong rangeMark = new AtomicLong();
   private final AtomicLong clock = new AtomicLong();
 
   private static int indexOf(long hash) {
-    return (int) (hash >>> Long.SIZE - MARKS_LOG);
+    return (int) (hash >>> Long.SIZE - MARK_INDEX_BITS);
   }
 
   /** The current time, for a snapshot that is taken after this returns. */
@@ -52,7 +52,7 @@ final class WriteMarks {
 
   /** Begins a write that may change any row. */
   void beginAll() {
-    everything.getAndIncrement();
+    globalMark.getAndIncrement();
   }
 
   /**
@@ -60,15 +60,15 @@ final class WriteMarks {
    * cached ones.
    */
   void beginRanges() {
-    ranges.getAndIncrement();
+    rangeMark.getAndIncrement();
   }
 
   void endRanges(long time) {
-    ranges.getAndUpdate(mark -> ended(mark, time));
+    rangeMark.getAndUpdate(mark -> withWriteEnded(mark, time));
   }
 
-  long markOfRanges() {
-    return ranges.get();
+  long rangeMark() {
+    return rangeMark.get();
   }
 
   /** Advances the clock, and returns the end time for all writes of a batch. */
@@ -77,14 +77,14 @@ final class WriteMarks {
   }
 
   void end(long hash, long time) {
-    marks.getAndUpdate(indexOf(hash), mark -> ended(mark, time));
+    marks.getAndUpdate(indexOf(hash), mark -> withWriteEnded(mark, time));
   }
 
   void endAll(long time) {
-    everything.getAndUpdate(mark -> ended(mark, time));
+    globalMark.getAndUpdate(mark -> withWriteEnded(mark, time));
   }
 
-  private static long ended(long mark, long time) {
+  private static long withWriteEnded(long mark, long time) {
     return Math.max(mark >>> COUNT_BITS, time) << COUNT_BITS | (mark & COUNT_MASK) - 1;
   }
 
@@ -93,8 +93,8 @@ final class WriteMarks {
   }
 
   /** The mark of writes that may change any row. */
-  long markOfAll() {
-    return everything.get();
+  long globalMark() {
+    return globalMark.get();
   }
 
   /**

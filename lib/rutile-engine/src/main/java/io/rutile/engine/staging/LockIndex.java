@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
 /**
  * Makes all changes to the engine's lock CF, and keeps the {@link StoredLocks} consistent with it.
  * A lock is listed before it is written to the engine, and stays listed until {@link
- * KvEngine#changes} has counted its deletion.
+ * KvEngine#changeCount} has counted its deletion.
  *
  * <p>Thread-safe. Lanes have no keys in common, so their writes run concurrently.
  */
@@ -28,7 +28,7 @@ final class LockIndex {
   private static final long LOCK_TIMEOUT_MILLIS = 20;
 
   private final KvEngine engine;
-  private final ReentrantLock scanning = new ReentrantLock();
+  private final ReentrantLock scanLock = new ReentrantLock();
 
   /** Shared by the writes of lanes, and exclusive for changes that may touch any key. */
   private final ReadWriteLock writes = new ReentrantReadWriteLock();
@@ -60,16 +60,16 @@ final class LockIndex {
     withLock(
         lane == WriteBatch.SHARED_LANE ? writes.writeLock() : writes.readLock(),
         () -> {
-          update(now -> now.during(batch));
+          update(current -> current.withPutsOf(batch));
           try {
             engine.write(batch, false);
           } catch (RuntimeException e) {
-            update(now ->
-                now.during(batch)); // Add the keys again: another lane may have merged them into an
+            update(current ->
+                current.withPutsOf(batch)); // Add the keys again: another lane may have merged them into an
             // unknown range meanwhile.
             throw e;
           }
-          update(now -> now.after(batch, _ -> true));
+          update(current -> current.withBatch(batch, _ -> true));
         });
   }
 
@@ -79,25 +79,25 @@ final class LockIndex {
    */
   void deleteRanges(EncodedBatch batch, boolean sync) {
     engine.write(batch, sync);
-    withLock(writes.writeLock(), () -> update(now -> now.after(batch, this::isAbsent)));
+    withLock(writes.writeLock(), () -> update(current -> current.withBatch(batch, this::isAbsent)));
   }
 
   /** Runs an ingest or a file deletion, and marks the range's locks as unknown. */
   void changeFiles(KeyRange range, Runnable change) {
-    forget(range, 1);
+    markUnknown(range, 1);
     try {
       change.run();
     } finally {
-      forget(range, -1);
+      markUnknown(range, -1);
     }
   }
 
-  private void forget(KeyRange range, int begun) {
+  private void markUnknown(KeyRange range, int fileChangesDelta) {
     withLock(
         writes.writeLock(),
         () -> {
-          fileChanges += begun;
-          update(now -> now.forgetting(range.start(), range.end()));
+          fileChanges += fileChangesDelta;
+          update(current -> current.withUnknownRange(range.start(), range.end()));
         });
   }
 
@@ -121,28 +121,28 @@ final class LockIndex {
 
   /** Scans the unknown ranges for their locks, as long as those fit in the index. */
   void scanUnknownRanges() {
-    if (!scanning.tryLock()) {
+    if (!scanLock.tryLock()) {
       return;
     }
     try {
-      int budget = locks.room() / 2;
-      for (StoredLocks.Unknown range : locks.unknownRanges()) {
+      int budget = locks.remainingCapacity() / 2;
+      for (StoredLocks.UnknownRange range : locks.unknownRanges()) {
         if (budget > 0 && range.isDue()) {
           budget -= scan(range, budget);
         }
       }
     } finally {
-      scanning.unlock();
+      scanLock.unlock();
     }
   }
 
   /** Scans one unknown range. Returns the total weight of the keys read. */
-  private int scan(StoredLocks.Unknown range, int limit) {
-    long before = engine.changes();
+  private int scan(StoredLocks.UnknownRange range, int limit) {
+    long before = engine.changeCount();
     List<byte[]> found = new ArrayList<>();
     int weight = 0;
-    ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
-    try (EngineIterator locks = engine.iterator(Cf.LOCK, range.start, range.end, once)) {
+    ReadOptions noFillCache = ReadOptions.DEFAULT.withFillCache(false);
+    try (EngineIterator locks = engine.iterator(Cf.LOCK, range.start, range.end, noFillCache)) {
       for (locks.seekToFirst(); locks.valid() && weight <= limit; locks.next()) {
         found.add(locks.key());
         weight += StoredLocks.weightOf(found.getLast());
@@ -162,7 +162,7 @@ final class LockIndex {
    * Adds a scan's result to the index. Gives up after a timeout, so that the caller does not hang
    * if a stuck writer holds the lock.
    */
-  private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
+  private void resolve(StoredLocks.UnknownRange range, List<byte[]> found, long changesBefore) {
     try {
       if (!writes.writeLock().tryLock(LOCK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
         return;
@@ -172,11 +172,11 @@ final class LockIndex {
       return;
     }
     try {
-      if (engine.changes() != changesBefore) {
+      if (engine.changeCount() != changesBefore) {
         found.removeIf(this::isAbsent);
       }
       if (fileChanges == 0) {
-        update(now -> now.resolving(range, found));
+        update(current -> current.withResolvedRange(range, found));
       }
     } finally {
       writes.writeLock().unlock();

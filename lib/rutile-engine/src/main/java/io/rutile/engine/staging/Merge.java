@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Merge {
   /** The engine's cursor, which has the same bounds. */
-  interface Stored {
+  interface EngineCursor {
     boolean seek(byte[] key);
 
     boolean seekForPrev(byte[] key);
@@ -27,7 +27,7 @@ final class Merge {
   }
 
   private final StagedKeys changes;
-  private final Stored stored;
+  private final EngineCursor stored;
   private final byte[] lower;
   private final byte[] upper;
 
@@ -41,7 +41,7 @@ final class Merge {
   /** The current entry's value, if it is staged. */
   private byte @Nullable [] stagedValue;
 
-  Merge(StagedKeys changes, Stored stored, byte[] lower, byte[] upper) {
+  Merge(StagedKeys changes, EngineCursor stored, byte[] lower, byte[] upper) {
     this.changes = changes;
     this.stored = stored;
     this.lower = lower;
@@ -53,7 +53,7 @@ final class Merge {
    * the key.
    */
   boolean ascendFrom(byte[] key, boolean found) {
-    return start(true, found, changes.atOrAfter(Bytes.compare(key, lower) < 0 ? lower : key));
+    return start(true, found, changes.ceilingEntry(Bytes.compare(key, lower) < 0 ? lower : key));
   }
 
   /**
@@ -62,19 +62,19 @@ final class Merge {
    */
   boolean descendFrom(byte[] end, boolean found) {
     byte[] bound = Bytes.smallerEnd(end, upper);
-    return start(false, found, bound.length == 0 ? changes.last() : changes.before(bound));
+    return start(false, found, bound.length == 0 ? changes.last() : changes.lowerEntry(bound));
   }
 
-  private boolean start(boolean ascends, boolean found, SortedTree.@Nullable Node<Change> first) {
-    forward = ascends;
+  private boolean start(boolean ascending, boolean found, SortedTree.@Nullable Node<Change> first) {
+    forward = ascending;
     storedValid = found;
     change = inBounds(first);
-    return settle();
+    return findCurrent();
   }
 
-  boolean step(boolean ascends) {
+  boolean step(boolean ascending) {
     requireValid();
-    if (ascends != forward) {
+    if (ascending != forward) {
       reverse();
     }
     if (stagedValue != null) {
@@ -82,7 +82,7 @@ final class Merge {
     } else {
       storedValid = stored.step(forward);
     }
-    return settle();
+    return findCurrent();
   }
 
   private void reverse() {
@@ -94,15 +94,15 @@ final class Merge {
     }
   }
 
-  private boolean settle() {
+  private boolean findCurrent() {
     stagedValue = null;
     valid = false;
     while (change != null && stagedValue == null) {
-      int order = storedValid ? stored.compareTo(change.key) : 0;
-      if (forward ? order < 0 : order > 0) {
+      int cmp = storedValid ? stored.compareTo(change.key) : 0;
+      if (forward ? cmp < 0 : cmp > 0) {
         break;
       }
-      if (storedValid && order == 0) {
+      if (storedValid && cmp == 0) {
         storedValid = stored.step(forward);
       }
       stagedValue = change.value.value();
@@ -116,7 +116,7 @@ final class Merge {
 
   private void stepChange() {
     byte[] key = nextStagedKey();
-    change = inBounds(forward ? changes.after(key) : changes.before(key));
+    change = inBounds(forward ? changes.higherEntry(key) : changes.lowerEntry(key));
   }
 
   private SortedTree.@Nullable Node<Change> inBounds(SortedTree.@Nullable Node<Change> node) {

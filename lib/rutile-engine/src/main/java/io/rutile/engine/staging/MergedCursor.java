@@ -3,7 +3,7 @@ package io.rutile.engine.staging;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
 import org.jspecify.annotations.Nullable;
 
@@ -34,41 +34,41 @@ final class MergedCursor extends InPlaceCursor {
 
   @Override
   public boolean seek(byte[] key) {
-    return show(merge.ascendFrom(key, stored.seek(key)));
+    return loadEntry(merge.ascendFrom(key, stored.seek(key)));
   }
 
   @Override
   public boolean seekForPrev(byte[] key) {
-    return show(merge.descendFrom(Bytes.next(key), stored.seekForPrev(key)));
+    return loadEntry(merge.descendFrom(Bytes.next(key), stored.seekForPrev(key)));
   }
 
   @Override
   public boolean seekToFirst() {
-    return show(merge.ascendFrom(Bytes.EMPTY, stored.seekToFirst()));
+    return loadEntry(merge.ascendFrom(Bytes.EMPTY, stored.seekToFirst()));
   }
 
   @Override
   public boolean seekToLast() {
-    return show(merge.descendFrom(Bytes.EMPTY, stored.seekToLast()));
+    return loadEntry(merge.descendFrom(Bytes.EMPTY, stored.seekToLast()));
   }
 
   @Override
   public boolean next() {
-    return show(merge.step(true));
+    return loadEntry(merge.step(true));
   }
 
   @Override
   public boolean prev() {
-    return show(merge.step(false));
+    return loadEntry(merge.step(false));
   }
 
   /** Returns the engine's following entries, up to the next staged key. */
   @Override
-  public @Nullable EntriesAhead lookAhead(int most) {
+  public @Nullable LookAheadBatch lookAhead(int maxEntries) {
     if (merge.stagedValue() != null || !merge.isAscending()) {
       return null;
     }
-    EntriesAhead entries = stored.lookAhead(most);
+    LookAheadBatch entries = stored.lookAhead(maxEntries);
     if (entries == null || !merge.hasStagedKey()) {
       return entries;
     }
@@ -83,14 +83,14 @@ final class MergedCursor extends InPlaceCursor {
         high = middle;
       }
     }
-    entries.show(low);
+    entries.setSize(low);
     return low == 0 ? null : entries;
   }
 
   @Override
   public void skip(int count) {
     stored.skip(count);
-    show(true);
+    loadEntry(true);
   }
 
   private int compare(long address, int length, byte[] staged) {
@@ -105,7 +105,7 @@ final class MergedCursor extends InPlaceCursor {
     return keyCopy.address();
   }
 
-  private boolean show(boolean valid) {
+  private boolean loadEntry(boolean valid) {
     valueAddress = NOT_FETCHED;
     if (valid && merge.stagedValue() != null) {
       keyAddress = addressOf(merge.nextStagedKey());
@@ -131,7 +131,7 @@ final class MergedCursor extends InPlaceCursor {
     valueCopy.close();
   }
 
-  private final class StoredCursor implements Merge.Stored {
+  private final class StoredCursor implements Merge.EngineCursor {
     @Override
     public boolean seek(byte[] key) {
       return stored.seek(key);

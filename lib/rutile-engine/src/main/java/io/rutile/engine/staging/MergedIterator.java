@@ -25,22 +25,22 @@ final class MergedIterator implements EngineIterator {
 
   @Override
   public boolean seek(byte[] key) {
-    return merge.ascendFrom(key, moved(stored.seek(key)));
+    return merge.ascendFrom(key, afterMove(stored.seek(key)));
   }
 
   @Override
   public boolean seekForPrev(byte[] key) {
-    return merge.descendFrom(Bytes.next(key), moved(stored.seekForPrev(key)));
+    return merge.descendFrom(Bytes.next(key), afterMove(stored.seekForPrev(key)));
   }
 
   @Override
   public boolean seekToFirst() {
-    return merge.ascendFrom(Bytes.EMPTY, moved(stored.seekToFirst()));
+    return merge.ascendFrom(Bytes.EMPTY, afterMove(stored.seekToFirst()));
   }
 
   @Override
   public boolean seekToLast() {
-    return merge.descendFrom(Bytes.EMPTY, moved(stored.seekToLast()));
+    return merge.descendFrom(Bytes.EMPTY, afterMove(stored.seekToLast()));
   }
 
   @Override
@@ -55,7 +55,7 @@ final class MergedIterator implements EngineIterator {
     return merge.step(false);
   }
 
-  private boolean moved(boolean valid) {
+  private boolean afterMove(boolean valid) {
     storedKey = null;
     return valid;
   }
@@ -94,20 +94,20 @@ final class MergedIterator implements EngineIterator {
     stored.close();
   }
 
-  private final class StoredCursor implements Merge.Stored {
+  private final class StoredCursor implements Merge.EngineCursor {
     @Override
     public boolean seek(byte[] key) {
-      return moved(stored.seek(key));
+      return afterMove(stored.seek(key));
     }
 
     @Override
     public boolean seekForPrev(byte[] key) {
-      return moved(stored.seekForPrev(key));
+      return afterMove(stored.seekForPrev(key));
     }
 
     @Override
     public boolean step(boolean forward) {
-      return moved(forward ? stored.next() : stored.prev());
+      return afterMove(forward ? stored.next() : stored.prev());
     }
 
     @Override

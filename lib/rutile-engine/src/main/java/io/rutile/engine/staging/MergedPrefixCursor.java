@@ -16,7 +16,7 @@ final class MergedPrefixCursor implements PrefixCursor {
   private final StagedKeys changes;
   private final PrefixCursor stored;
   private byte[] target = Bytes.EMPTY;
-  private int prefix;
+  private int targetPrefixLength;
 
   /** The current change, or the next one with the prefix. */
   private SortedTree.@Nullable Node<Change> change;
@@ -48,29 +48,29 @@ final class MergedPrefixCursor implements PrefixCursor {
 
   private boolean start(byte[] key, int prefixLength) {
     target = key;
-    prefix = prefixLength;
-    return settle(changes.atOrAfter(key));
+    targetPrefixLength = prefixLength;
+    return findCurrent(changes.ceilingEntry(key));
   }
 
   @Override
   public boolean next() {
     if (stagedValue != null) {
-      return settle(changes.after(key()));
+      return findCurrent(changes.higherEntry(key()));
     }
     stored.next();
-    return settle(change);
+    return findCurrent(change);
   }
 
-  private boolean settle(SortedTree.@Nullable Node<Change> first) {
+  private boolean findCurrent(SortedTree.@Nullable Node<Change> first) {
     stagedValue = null;
     for (change = first;
         change != null && hasPrefix(change.key);
-        change = changes.after(change.key)) {
-      int order = stored.valid() ? Bytes.compare(stored.key(), change.key) : 1;
-      if (order < 0) {
+        change = changes.higherEntry(change.key)) {
+      int cmp = stored.valid() ? Bytes.compare(stored.key(), change.key) : 1;
+      if (cmp < 0) {
         break;
       }
-      if (order == 0) {
+      if (cmp == 0) {
         stored.next();
       }
       stagedValue = change.value.value();
@@ -82,7 +82,7 @@ final class MergedPrefixCursor implements PrefixCursor {
   }
 
   private boolean hasPrefix(byte[] key) {
-    return key.length >= prefix && Arrays.equals(key, 0, prefix, target, 0, prefix);
+    return key.length >= targetPrefixLength && Arrays.equals(key, 0, targetPrefixLength, target, 0, targetPrefixLength);
   }
 
   @Override

@@ -9,28 +9,28 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares one snapshot of an engine, and the cursors that it pools, until the engine {@linkplain
- * KvEngine#changes changes}. Thread-safe and lock-free.
+ * KvEngine#changeCount changes}. Thread-safe and lock-free.
  */
 final class SharedSnapshots {
   private final KvEngine engine;
-  private final AtomicReference<@Nullable Shared> current = new AtomicReference<>();
+  private final AtomicReference<@Nullable SharedSnapshot> current = new AtomicReference<>();
 
   SharedSnapshots(KvEngine engine) {
     this.engine = engine;
   }
 
   /** Returns a snapshot that includes every finished write. The caller must release it. */
-  Shared acquire() {
+  SharedSnapshot acquire() {
     while (true) {
-      Shared held = current.get();
-      long changes = engine.changes();
-      if (held != null && held.changes == changes && held.retain()) {
-        return held;
+      SharedSnapshot existing = current.get();
+      long changes = engine.changeCount();
+      if (existing != null && existing.changes == changes && existing.retain()) {
+        return existing;
       }
-      Shared created = new Shared(engine.snapshot(), changes);
-      if (current.compareAndSet(held, created)) {
-        if (held != null) {
-          held.retire();
+      SharedSnapshot created = new SharedSnapshot(engine.snapshot(), changes);
+      if (current.compareAndSet(existing, created)) {
+        if (existing != null) {
+          existing.retire();
         }
         return created;
       }
@@ -43,14 +43,14 @@ final class SharedSnapshots {
 
   /** Releases the shared snapshot, whose cursors pin memtables and files. */
   void trim() {
-    Shared held = current.get();
-    if (held != null) {
-      held.retire();
+    SharedSnapshot existing = current.get();
+    if (existing != null) {
+      existing.retire();
     }
   }
 
   /** A reference-counted snapshot, which is closed by its last user. */
-  static final class Shared {
+  static final class SharedSnapshot {
     final EngineSnapshot snapshot;
 
     /** The engine's change count, read before the snapshot was taken. */
@@ -64,14 +64,14 @@ final class SharedSnapshots {
 
     private final AtomicBoolean retired = new AtomicBoolean();
 
-    private Shared(EngineSnapshot snapshot, long changes) {
+    private SharedSnapshot(EngineSnapshot snapshot, long changes) {
       this.snapshot = snapshot;
       this.changes = changes;
     }
 
     private boolean retain() {
-      for (int held = users.get(); held > 0 && !retired.get(); held = users.get()) {
-        if (users.compareAndSet(held, held + 1)) {
+      for (int count = users.get(); count > 0 && !retired.get(); count = users.get()) {
+        if (users.compareAndSet(count, count + 1)) {
           return true;
         }
       }

@@ -26,23 +26,23 @@ final class StagedChanges {
     }
   }
 
-  private static final Cf[] FAMILIES = Cf.values();
+  private static final Cf[] CFS = Cf.values();
 
   static final StagedChanges NONE = new StagedChanges(emptyTrees(), 0, false);
 
   private final SortedTree<Change>[] trees;
   private final long writtenBytes;
-  private final boolean sawLocks;
+  private final boolean touchesLocks;
 
-  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes, boolean sawLocks) {
+  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes, boolean touchesLocks) {
     this.trees = trees;
     this.writtenBytes = writtenBytes;
-    this.sawLocks = sawLocks;
+    this.touchesLocks = touchesLocks;
   }
 
   @SuppressWarnings("unchecked") // The array holds only empty trees.
   private static SortedTree<Change>[] emptyTrees() {
-    SortedTree<?>[] trees = new SortedTree<?>[FAMILIES.length];
+    SortedTree<?>[] trees = new SortedTree<?>[CFS.length];
     Arrays.fill(trees, SortedTree.empty());
     return (SortedTree<Change>[]) trees;
   }
@@ -51,7 +51,7 @@ final class StagedChanges {
     return trees[cf.ordinal()];
   }
 
-  int keys() {
+  int keyCount() {
     int keys = 0;
     for (SortedTree<Change> tree : trees) {
       keys += tree.size();
@@ -65,8 +65,8 @@ final class StagedChanges {
   }
 
   /** Whether any of those batches put or deleted a lock. */
-  boolean sawLocks() {
-    return sawLocks;
+  boolean touchesLocks() {
+    return touchesLocks;
   }
 
   /**
@@ -97,13 +97,13 @@ final class StagedChanges {
           }
         });
     return new StagedChanges(
-        next, writtenBytes + batch.sizeBytes(), sawLocks || batch.touches(Cf.LOCK));
+        next, writtenBytes + batch.sizeBytes(), touchesLocks || batch.touches(Cf.LOCK));
   }
 
   /** All changes as one batch, in key order, which is the cheapest for a memtable. */
   EncodedBatch toBatch() {
     EncodedBatch batch = new EncodedBatch();
-    for (Cf cf : FAMILIES) {
+    for (Cf cf : CFS) {
       of(cf)
           .forEach((key, change) -> {
             if (change.value == null) {
@@ -120,11 +120,11 @@ final class StagedChanges {
   long sum(Cf cf, byte[] start, byte[] end, ToIntBiFunction<byte[], byte[]> measure) {
     SortedTree<Change> tree = of(cf);
     long sum = 0;
-    for (SortedTree.Node<Change> at = tree.atOrAfter(start);
-        at != null && Bytes.inRange(at.key, start, end);
-        at = tree.after(at.key)) {
-      byte[] value = at.value.value;
-      sum += value == null ? 0 : measure.applyAsInt(at.key, value);
+    for (SortedTree.Node<Change> node = tree.ceilingEntry(start);
+        node != null && Bytes.inRange(node.key, start, end);
+        node = tree.higherEntry(node.key)) {
+      byte[] value = node.value.value;
+      sum += value == null ? 0 : measure.applyAsInt(node.key, value);
     }
     return sum;
   }

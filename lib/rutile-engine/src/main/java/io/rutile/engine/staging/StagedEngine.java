@@ -55,26 +55,26 @@ public final class StagedEngine extends ForwardingEngine {
    * A batch is staged only if it is within a lane's limits divided by this. A larger one would gain
    * nothing.
    */
-  private static final int BATCH_SHARE = Threshold.of(4);
+  private static final int BATCH_LIMIT_DIVISOR = Threshold.of(4);
 
   /**
    * A lane without lock changes is drained at the key limit divided by this. The writer waits for
    * the drain, and a long drain pays off only when locks are added and removed before reaching the
    * engine.
    */
-  private static final int LOCKLESS_SHARE = Threshold.of(8);
+  private static final int LOCKLESS_LIMIT_DIVISOR = Threshold.of(8);
 
   private final KvEngine engine;
   private final int maxKeys;
   private final long maxBytes;
   private final SharedSnapshots snapshots;
   private final LockIndex index;
-  private final Object publishing = new Object();
-  private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
+  private final Object publishLock = new Object();
+  private final ReadWriteLock ingestLock = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
 
   /** Held to stage in a lane, and to drain it. A thread holds at most one. */
-  private final ReentrantLock[] lanes = new ReentrantLock[StagingArea.LANES];
+  private final ReentrantLock[] laneLocks = new ReentrantLock[StagingArea.LANES];
 
   private volatile StagingArea area = StagingArea.EMPTY;
   private volatile boolean closed;
@@ -92,7 +92,7 @@ public final class StagedEngine extends ForwardingEngine {
     this.maxBytes = (long) maxKeys * BYTES_PER_KEY;
     this.snapshots = new SharedSnapshots(engine);
     this.index = new LockIndex(engine, maxStoredLocks);
-    Arrays.setAll(lanes, _ -> new ReentrantLock());
+    Arrays.setAll(laneLocks, _ -> new ReentrantLock());
     index.scanUnknownRanges();
   }
 
@@ -104,10 +104,10 @@ public final class StagedEngine extends ForwardingEngine {
   private StagedSnapshot stagedSnapshot() {
     while (true) {
       requireOpen();
-      SharedSnapshots.Shared shared = snapshots.acquire();
+      SharedSnapshots.SharedSnapshot shared = snapshots.acquire();
       StagingArea staged = area;
       StoredLocks locks = index.locks();
-      if (engine.changes() == shared.changes) {
+      if (engine.changeCount() == shared.changes) {
         return new StagedSnapshot(this, shared, staged, locks);
       }
       shared.release();
@@ -131,29 +131,29 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     try (StagedSnapshot snapshot = stagedSnapshot()) {
-      return snapshot.lastingIterator(cf, lower, upper, options);
+      return snapshot.detachedIterator(cf, lower, upper, options);
     }
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     try (StagedSnapshot snapshot = stagedSnapshot()) {
-      return snapshot.lastingCursor(cf, lower, upper, options);
+      return snapshot.detachedCursor(cf, lower, upper, options);
     }
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return PrefixCursor.over(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
+  public PrefixCursor prefixCursor(Cf cf) {
+    return PrefixCursor.wrap(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
   }
 
   @Override
-  public PrefixCursor versions() {
-    return nearby(Cf.WRITE);
+  public PrefixCursor versionCursor() {
+    return prefixCursor(Cf.WRITE);
   }
 
   @Override
-  public long changes() {
+  public long changeCount() {
     return changes.get();
   }
 
@@ -196,8 +196,8 @@ public final class StagedEngine extends ForwardingEngine {
   private boolean canStage(EncodedBatch batch) {
     return !batch.deletesRanges()
         && !batch.deletesKeys(Cf.WRITE)
-        && batch.count() <= maxKeys / BATCH_SHARE
-        && batch.sizeBytes() <= maxBytes / BATCH_SHARE;
+        && batch.count() <= maxKeys / BATCH_LIMIT_DIVISOR
+        && batch.sizeBytes() <= maxBytes / BATCH_LIMIT_DIVISOR;
   }
 
   /**
@@ -205,7 +205,7 @@ public final class StagedEngine extends ForwardingEngine {
    * nothing.
    */
   private boolean tryStage(int lane, EncodedBatch batch) {
-    lanes[lane].lock();
+    laneLocks[lane].lock();
     try {
       if (isFull(area.lane(lane))) {
         drain(lane);
@@ -219,7 +219,7 @@ public final class StagedEngine extends ForwardingEngine {
       requireOpen(); // Checked last, so that close drains every write that succeeded.
       return staged;
     } finally {
-      lanes[lane].unlock();
+      laneLocks[lane].unlock();
     }
   }
 
@@ -232,7 +232,7 @@ public final class StagedEngine extends ForwardingEngine {
    * a lane that already has changes.
    */
   private boolean publish(int lane, StagedChanges changes) {
-    synchronized (publishing) {
+    synchronized (publishLock) {
       boolean admitted = area.admits(lane);
       if (admitted) {
         area = area.with(lane, changes);
@@ -242,12 +242,12 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private boolean isFull(StagedChanges staged) {
-    return staged.keys() >= (staged.sawLocks() ? maxKeys : maxKeys / LOCKLESS_SHARE)
+    return staged.keyCount() >= (staged.touchesLocks() ? maxKeys : maxKeys / LOCKLESS_LIMIT_DIVISOR)
         || staged.writtenBytes() >= maxBytes;
   }
 
   private void drain() {
-    for (int lane = 0; lane < lanes.length; lane++) {
+    for (int lane = 0; lane < laneLocks.length; lane++) {
       drain(lane);
     }
   }
@@ -256,15 +256,15 @@ public final class StagedEngine extends ForwardingEngine {
     if (area.lane(lane) == StagedChanges.NONE) {
       return;
     }
-    lanes[lane].lock();
+    laneLocks[lane].lock();
     try {
-      StagedChanges taken = area.lane(lane);
-      if (taken.keys() > 0) {
-        index.write(lane, taken.toBatch());
+      StagedChanges staged = area.lane(lane);
+      if (staged.keyCount() > 0) {
+        index.write(lane, staged.toBatch());
       }
       publish(lane, StagedChanges.NONE);
     } finally {
-      lanes[lane].unlock();
+      laneLocks[lane].unlock();
     }
   }
 
@@ -291,11 +291,11 @@ public final class StagedEngine extends ForwardingEngine {
 
   @Override
   public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
-    ingestions.writeLock().lock();
+    ingestLock.writeLock().lock();
     try {
       changeFiles(cf, range, () -> engine.ingest(cf, range, files, move));
     } finally {
-      ingestions.writeLock().unlock();
+      ingestLock.writeLock().unlock();
     }
   }
 
@@ -304,12 +304,12 @@ public final class StagedEngine extends ForwardingEngine {
    * after an ingest has drained the lanes but before it adds its files.
    */
   @Override
-  public void betweenIngestions(Runnable work) {
-    ingestions.readLock().lock();
+  public void runWithIngestBlocked(Runnable work) {
+    ingestLock.readLock().lock();
     try {
       work.run();
     } finally {
-      ingestions.readLock().unlock();
+      ingestLock.readLock().unlock();
     }
   }
 

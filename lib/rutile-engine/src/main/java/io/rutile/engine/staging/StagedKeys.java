@@ -8,29 +8,29 @@ import org.jspecify.annotations.Nullable;
 
 /** One CF's changes in several lanes, searched as one sorted map. Immutable. */
 record StagedKeys(SortedTree<Change> lane, @Nullable StagedKeys others) {
-  @Nullable Node<Change> atOrAfter(byte[] key) {
-    return lower(lane.atOrAfter(key), others == null ? null : others.atOrAfter(key));
+  @Nullable Node<Change> ceilingEntry(byte[] key) {
+    return min(lane.ceilingEntry(key), others == null ? null : others.ceilingEntry(key));
   }
 
-  @Nullable Node<Change> after(byte[] key) {
-    return lower(lane.after(key), others == null ? null : others.after(key));
+  @Nullable Node<Change> higherEntry(byte[] key) {
+    return min(lane.higherEntry(key), others == null ? null : others.higherEntry(key));
   }
 
-  @Nullable Node<Change> before(byte[] key) {
-    return higher(lane.before(key), others == null ? null : others.before(key));
+  @Nullable Node<Change> lowerEntry(byte[] key) {
+    return max(lane.lowerEntry(key), others == null ? null : others.lowerEntry(key));
   }
 
   @Nullable Node<Change> last() {
-    return higher(lane.last(), others == null ? null : others.last());
+    return max(lane.last(), others == null ? null : others.last());
   }
 
-  private static @Nullable Node<Change> lower(
-      @Nullable Node<Change> one, @Nullable Node<Change> other) {
-    return other == null || (one != null && Bytes.compare(one.key, other.key) < 0) ? one : other;
+  private static @Nullable Node<Change> min(
+      @Nullable Node<Change> a, @Nullable Node<Change> b) {
+    return b == null || (a != null && Bytes.compare(a.key, b.key) < 0) ? a : b;
   }
 
-  private static @Nullable Node<Change> higher(
-      @Nullable Node<Change> one, @Nullable Node<Change> other) {
-    return other == null || (one != null && Bytes.compare(one.key, other.key) > 0) ? one : other;
+  private static @Nullable Node<Change> max(
+      @Nullable Node<Change> a, @Nullable Node<Change> b) {
+    return b == null || (a != null && Bytes.compare(a.key, b.key) > 0) ? a : b;
   }
 }

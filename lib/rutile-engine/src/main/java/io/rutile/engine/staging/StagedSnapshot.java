@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class StagedSnapshot implements EngineSnapshot {
   private final StagedEngine owner;
-  private final SharedSnapshots.Shared shared;
+  private final SharedSnapshots.SharedSnapshot shared;
   private final EngineSnapshot stored;
   private final StagingArea staged;
   private final StoredLocks locks;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   StagedSnapshot(
-      StagedEngine owner, SharedSnapshots.Shared shared, StagingArea staged, StoredLocks locks) {
+      StagedEngine owner, SharedSnapshots.SharedSnapshot shared, StagingArea staged, StoredLocks locks) {
     this.owner = owner;
     this.shared = shared;
     this.stored = shared.snapshot;
@@ -58,65 +58,65 @@ final class StagedSnapshot implements EngineSnapshot {
 
   @Override
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    return knowsLocks(cf, lower, upper)
-        ? knownLocks(lower, upper)
-        : lastingIterator(cf, lower, upper, options);
+    return isCoveredByLockIndex(cf, lower, upper)
+        ? indexedLockIterator(lower, upper)
+        : detachedIterator(cf, lower, upper, options);
   }
 
   /** An iterator that may outlive this snapshot. */
-  EngineIterator lastingIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  EngineIterator detachedIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     requireOpen();
     return merged(cf, stored.iterator(cf, lower, upper, options), lower, upper);
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    if (knowsLocks(cf, lower, upper)) {
-      return new CopyingCursor(knownLocks(lower, upper));
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    if (isCoveredByLockIndex(cf, lower, upper)) {
+      return new CopyingCursor(indexedLockIterator(lower, upper));
     }
-    return lastingCursor(cf, lower, upper, options);
+    return detachedCursor(cf, lower, upper, options);
   }
 
   /** An in-place cursor that may outlive this snapshot. */
-  InPlaceCursor lastingCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  InPlaceCursor detachedCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     requireOpen();
-    InPlaceCursor beneath = stored.inPlace(cf, lower, upper, options);
-    StagedKeys changes = staged.in(cf, lower, upper);
-    return changes != null ? new MergedCursor(changes, beneath, lower, upper) : beneath;
+    InPlaceCursor underlying = stored.inPlaceCursor(cf, lower, upper, options);
+    StagedKeys changes = staged.changesIn(cf, lower, upper);
+    return changes != null ? new MergedCursor(changes, underlying, lower, upper) : underlying;
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return knowsLocks(cf, Bytes.EMPTY, Bytes.EMPTY)
-        ? PrefixCursor.over(knownLocks(Bytes.EMPTY, Bytes.EMPTY))
-        : merged(cf, stored.nearby(cf));
+  public PrefixCursor prefixCursor(Cf cf) {
+    return isCoveredByLockIndex(cf, Bytes.EMPTY, Bytes.EMPTY)
+        ? PrefixCursor.wrap(indexedLockIterator(Bytes.EMPTY, Bytes.EMPTY))
+        : merged(cf, stored.prefixCursor(cf));
   }
 
   @Override
-  public PrefixCursor versions() {
+  public PrefixCursor versionCursor() {
     requireOpen();
-    return merged(Cf.WRITE, stored.versions());
+    return merged(Cf.WRITE, stored.versionCursor());
   }
 
-  private boolean knowsLocks(Cf cf, byte[] lower, byte[] upper) {
+  private boolean isCoveredByLockIndex(Cf cf, byte[] lower, byte[] upper) {
     requireOpen();
-    return cf == Cf.LOCK && locks.knows(lower, upper);
+    return cf == Cf.LOCK && locks.covers(lower, upper);
   }
 
-  private EngineIterator knownLocks(byte[] lower, byte[] upper) {
-    EngineIterator beneath =
+  private EngineIterator indexedLockIterator(byte[] lower, byte[] upper) {
+    EngineIterator underlying =
         new StoredLockIterator(locks.keys(), stored, this::requireOpen, lower, upper);
-    return merged(Cf.LOCK, beneath, lower, upper);
+    return merged(Cf.LOCK, underlying, lower, upper);
   }
 
-  private EngineIterator merged(Cf cf, EngineIterator beneath, byte[] lower, byte[] upper) {
-    StagedKeys changes = staged.in(cf, lower, upper);
-    return changes != null ? new MergedIterator(changes, beneath, lower, upper) : beneath;
+  private EngineIterator merged(Cf cf, EngineIterator underlying, byte[] lower, byte[] upper) {
+    StagedKeys changes = staged.changesIn(cf, lower, upper);
+    return changes != null ? new MergedIterator(changes, underlying, lower, upper) : underlying;
   }
 
-  private PrefixCursor merged(Cf cf, PrefixCursor beneath) {
-    StagedKeys changes = staged.in(cf, Bytes.EMPTY, Bytes.EMPTY);
-    return changes != null ? new MergedPrefixCursor(changes, beneath) : beneath;
+  private PrefixCursor merged(Cf cf, PrefixCursor underlying) {
+    StagedKeys changes = staged.changesIn(cf, Bytes.EMPTY, Bytes.EMPTY);
+    return changes != null ? new MergedPrefixCursor(changes, underlying) : underlying;
   }
 
   private void requireOpen() {

@@ -25,11 +25,11 @@ final class StagingArea {
   private final StagedChanges[] lanes;
 
   /** A bit for each lane that has changes. */
-  private final int used;
+  private final int usedLanes;
 
-  private StagingArea(StagedChanges[] lanes, int used) {
+  private StagingArea(StagedChanges[] lanes, int usedLanes) {
     this.lanes = lanes;
-    this.used = used;
+    this.usedLanes = usedLanes;
   }
 
   StagedChanges lane(int lane) {
@@ -37,19 +37,19 @@ final class StagingArea {
   }
 
   boolean admits(int lane) {
-    return (used & (lane == WriteBatch.SHARED_LANE ? ~SHARED_BIT : SHARED_BIT)) == 0;
+    return (usedLanes & (lane == WriteBatch.SHARED_LANE ? ~SHARED_BIT : SHARED_BIT)) == 0;
   }
 
   StagingArea with(int lane, StagedChanges changes) {
     StagedChanges[] next = lanes.clone();
     next[lane] = changes;
     return new StagingArea(
-        next, changes == StagedChanges.NONE ? used & ~(1 << lane) : used | 1 << lane);
+        next, changes == StagedChanges.NONE ? usedLanes & ~(1 << lane) : usedLanes | 1 << lane);
   }
 
   StagedChanges.@Nullable Change get(Cf cf, byte[] key) {
-    for (int rest = used; rest != 0; rest &= rest - 1) {
-      StagedChanges.Change change = lanes[Integer.numberOfTrailingZeros(rest)].of(cf).get(key);
+    for (int remaining = usedLanes; remaining != 0; remaining &= remaining - 1) {
+      StagedChanges.Change change = lanes[Integer.numberOfTrailingZeros(remaining)].of(cf).get(key);
       if (change != null) {
         return change;
       }
@@ -61,11 +61,11 @@ final class StagingArea {
    * Returns the staged changes of every lane that has any in [lower, upper), or null if no lane
    * does. The result may also contain keys outside the range.
    */
-  @Nullable StagedKeys in(Cf cf, byte[] lower, byte[] upper) {
+  @Nullable StagedKeys changesIn(Cf cf, byte[] lower, byte[] upper) {
     boolean unbounded = lower.length == 0 && upper.length == 0;
     StagedKeys found = null;
-    for (int rest = used; rest != 0; rest &= rest - 1) {
-      SortedTree<StagedChanges.Change> tree = lanes[Integer.numberOfTrailingZeros(rest)].of(cf);
+    for (int remaining = usedLanes; remaining != 0; remaining &= remaining - 1) {
+      SortedTree<StagedChanges.Change> tree = lanes[Integer.numberOfTrailingZeros(remaining)].of(cf);
       if (unbounded ? tree.size() > 0 : tree.hasKeyIn(lower, upper)) {
         found = new StagedKeys(tree, found);
       }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class StoredLockIterator implements EngineIterator {
   private final SortedTree<Boolean> keys;
   private final NeighborLookup lookup;
-  private final Runnable requireSnapshot;
+  private final Runnable checkSnapshotOpen;
   private final byte[] lower;
   private final byte[] upper;
   private byte @Nullable [] key;
@@ -24,17 +24,17 @@ final class StoredLockIterator implements EngineIterator {
   private boolean closed;
 
   /**
-   * @param requireSnapshot a check that throws if the engine's snapshot may no longer be read
+   * @param checkSnapshotOpen a check that throws if the engine's snapshot may no longer be read
    */
   StoredLockIterator(
       SortedTree<Boolean> keys,
       EngineReader engine,
-      Runnable requireSnapshot,
+      Runnable checkSnapshotOpen,
       byte[] lower,
       byte[] upper) {
     this.keys = keys;
     this.lookup = new NeighborLookup(engine, Cf.LOCK);
-    this.requireSnapshot = requireSnapshot;
+    this.checkSnapshotOpen = checkSnapshotOpen;
     this.lower = lower;
     this.upper = upper;
   }
@@ -47,12 +47,12 @@ final class StoredLockIterator implements EngineIterator {
 
   @Override
   public boolean seek(byte[] target) {
-    return settle(keys.atOrAfter(Bytes.compare(target, lower) < 0 ? lower : target), true);
+    return moveToFirstLock(keys.ceilingEntry(Bytes.compare(target, lower) < 0 ? lower : target), true);
   }
 
   @Override
   public boolean seekForPrev(byte[] target) {
-    return settle(keys.before(Bytes.smallerEnd(Bytes.next(target), upper)), false);
+    return moveToFirstLock(keys.lowerEntry(Bytes.smallerEnd(Bytes.next(target), upper)), false);
   }
 
   @Override
@@ -62,32 +62,32 @@ final class StoredLockIterator implements EngineIterator {
 
   @Override
   public boolean seekToLast() {
-    return settle(upper.length == 0 ? keys.last() : keys.before(upper), false);
+    return moveToFirstLock(upper.length == 0 ? keys.last() : keys.lowerEntry(upper), false);
   }
 
   @Override
   public boolean next() {
-    return settle(keys.after(current()), true);
+    return moveToFirstLock(keys.higherEntry(current()), true);
   }
 
   @Override
   public boolean prev() {
-    return settle(keys.before(current()), false);
+    return moveToFirstLock(keys.lowerEntry(current()), false);
   }
 
   /**
    * Moves to the first indexed key that has a lock. An indexed key may have none, if its write was
    * in flight or has failed.
    */
-  private boolean settle(SortedTree.@Nullable Node<Boolean> first, boolean forward) {
+  private boolean moveToFirstLock(SortedTree.@Nullable Node<Boolean> first, boolean forward) {
     requireOpen();
     key = null;
-    for (SortedTree.Node<Boolean> at = first;
-        at != null && Bytes.inRange(at.key, lower, upper);
-        at = forward ? keys.after(at.key) : keys.before(at.key)) {
-      byte[] found = lookup.get(at.key);
+    for (SortedTree.Node<Boolean> node = first;
+        node != null && Bytes.inRange(node.key, lower, upper);
+        node = forward ? keys.higherEntry(node.key) : keys.lowerEntry(node.key)) {
+      byte[] found = lookup.get(node.key);
       if (found != null) {
-        key = at.key;
+        key = node.key;
         value = found;
         return true;
       }
@@ -119,7 +119,7 @@ final class StoredLockIterator implements EngineIterator {
     if (closed) {
       throw new EngineException(EngineException.Kind.CLOSED, "the cursor is closed");
     }
-    requireSnapshot.run();
+    checkSnapshotOpen.run();
   }
 
   @Override

@@ -26,19 +26,19 @@ final class StoredLocks {
    * When the index is full, the key limit divided by this is the number of keys to collapse into
    * one unknown range.
    */
-  private static final int FOLDED_SHARE = Threshold.of(32);
+  private static final int COLLAPSE_DIVISOR = Threshold.of(32);
 
   /**
    * A key's weight is 1, plus 1 for each multiple of this length, so that the key limit also bounds
    * the bytes.
    */
-  private static final int KEY_BYTES = Threshold.of(256);
+  private static final int BYTES_PER_WEIGHT = Threshold.of(256);
 
   /**
    * A range whose locks are not indexed. A scan compares object identity to detect that the range
    * was replaced.
    */
-  static final class Unknown {
+  static final class UnknownRange {
     private static final int MAX_BACKOFF = Threshold.of(64);
 
     final byte[] start;
@@ -51,7 +51,7 @@ final class StoredLocks {
 
     private int skips;
 
-    private Unknown(byte[] start, byte[] end) {
+    private UnknownRange(byte[] start, byte[] end) {
       this.start = start;
       this.end = end;
     }
@@ -74,10 +74,10 @@ final class StoredLocks {
   private final int weight;
 
   /** The unknown ranges, which are disjoint, by start key. */
-  private final SortedTree<Unknown> unknown;
+  private final SortedTree<UnknownRange> unknown;
 
   private StoredLocks(
-      int maxKeys, SortedTree<Boolean> keys, int weight, SortedTree<Unknown> unknown) {
+      int maxKeys, SortedTree<Boolean> keys, int weight, SortedTree<UnknownRange> unknown) {
     this.weight = weight;
     this.maxKeys = maxKeys;
     this.keys = keys;
@@ -91,7 +91,7 @@ final class StoredLocks {
    */
   static StoredLocks unknown(int maxKeys) {
     return new StoredLocks(maxKeys, SortedTree.empty(), 0, SortedTree.empty())
-        .forgetting(Bytes.EMPTY, Bytes.EMPTY);
+        .withUnknownRange(Bytes.EMPTY, Bytes.EMPTY);
   }
 
   SortedTree<Boolean> keys() {
@@ -99,16 +99,16 @@ final class StoredLocks {
   }
 
   static int weightOf(byte[] key) {
-    return 1 + key.length / KEY_BYTES;
+    return 1 + key.length / BYTES_PER_WEIGHT;
   }
 
   /** Returns the remaining capacity, in units of key weight. */
-  int room() {
+  int remainingCapacity() {
     return maxKeys - weight;
   }
 
-  List<Unknown> unknownRanges() {
-    List<Unknown> ranges = new ArrayList<>();
+  List<UnknownRange> unknownRanges() {
+    List<UnknownRange> ranges = new ArrayList<>();
     unknown.forEach((_, range) -> ranges.add(range));
     return ranges;
   }
@@ -118,36 +118,36 @@ final class StoredLocks {
   }
 
   /** Whether {@link #keys} has every lock of [lower, upper). */
-  boolean knows(byte[] lower, byte[] upper) {
+  boolean covers(byte[] lower, byte[] upper) {
     return rangeAt(lower) == null && !unknown.hasKeyIn(lower, upper);
   }
 
-  private @Nullable Unknown rangeAt(byte[] key) {
-    SortedTree.Node<Unknown> at = unknown.atOrBefore(key);
-    return at != null && Bytes.inRange(key, at.key, at.value.end) ? at.value : null;
+  private @Nullable UnknownRange rangeAt(byte[] key) {
+    SortedTree.Node<UnknownRange> node = unknown.floorEntry(key);
+    return node != null && Bytes.inRange(key, node.key, node.value.end) ? node.value : null;
   }
 
   /**
    * Returns a copy with the batch's puts but not its deletions. This is the state while the batch
    * is being written, or after the write fails.
    */
-  StoredLocks during(EncodedBatch batch) {
-    return maxKeys == 0 ? this : withKeys(new Replay(this, null).of(batch));
+  StoredLocks withPutsOf(EncodedBatch batch) {
+    return maxKeys == 0 ? this : withKeys(new KeySetBuilder(this, null).apply(batch));
   }
 
   /**
    * The state after a batch is written.
    *
-   * @param gone whether a key that the batch deleted is still absent
+   * @param isAbsent whether a key that the batch deleted is still absent
    */
-  StoredLocks after(EncodedBatch batch, Predicate<byte[]> gone) {
+  StoredLocks withBatch(EncodedBatch batch, Predicate<byte[]> isAbsent) {
     if (maxKeys == 0) {
       return this;
     }
-    Replay replay = new Replay(this, gone).of(batch);
-    StoredLocks next = withKeys(replay);
-    while (next.room() < 0) {
-      next = next.foldedAround(replay.lastPut);
+    KeySetBuilder builder = new KeySetBuilder(this, isAbsent).apply(batch);
+    StoredLocks next = withKeys(builder);
+    while (next.remainingCapacity() < 0) {
+      next = next.collapseAround(builder.lastPut);
     }
     return next;
   }
@@ -159,7 +159,7 @@ final class StoredLocks {
     return adds[0];
   }
 
-  private StoredLocks withKeys(Replay changed) {
+  private StoredLocks withKeys(KeySetBuilder changed) {
     return new StoredLocks(maxKeys, changed.keys, changed.weight, unknown);
   }
 
@@ -167,47 +167,47 @@ final class StoredLocks {
    * Replaces the run of keys around {@code key} with an unknown range. The caller passes the last
    * key written, which is likely to belong to the large transaction that filled the index.
    */
-  private StoredLocks foldedAround(byte[] key) {
-    int count = Math.max(2, maxKeys / FOLDED_SHARE);
+  private StoredLocks collapseAround(byte[] key) {
+    int count = Math.max(2, maxKeys / COLLAPSE_DIVISOR);
     byte[] start = key;
     for (int i = 0; i < count; i++) {
-      SortedTree.Node<Boolean> before = keys.before(start);
+      SortedTree.Node<Boolean> before = keys.lowerEntry(start);
       start = before == null ? start : before.key;
     }
     byte[] end = start;
     for (int i = 0; i <= count; i++) {
-      SortedTree.Node<Boolean> next = keys.atOrAfter(end);
+      SortedTree.Node<Boolean> next = keys.ceilingEntry(end);
       end = next == null ? end : Bytes.next(next.key);
     }
-    Replay folded = new Replay(this, _ -> true);
-    folded.deleteRange(start, end);
-    return withKeys(folded).forgetting(start, end);
+    KeySetBuilder collapsed = new KeySetBuilder(this, _ -> true);
+    collapsed.deleteRange(start, end);
+    return withKeys(collapsed).withUnknownRange(start, end);
   }
 
   /** A copy in which [start, end) is unknown. */
-  StoredLocks forgetting(byte[] start, byte[] end) {
+  StoredLocks withUnknownRange(byte[] start, byte[] end) {
     if (new KeyRange(start, end).isEmpty()) {
       return this;
     }
     byte[] from = start;
     byte[] to = end;
-    SortedTree.Node<Unknown> before = unknown.atOrBefore(start);
+    SortedTree.Node<UnknownRange> before = unknown.floorEntry(start);
     if (unknown.size()
-        > maxKeys / FOLDED_SHARE) { // There are too many unknown ranges, so merge this one with a
+        > maxKeys / COLLAPSE_DIVISOR) { // There are too many unknown ranges, so merge this one with a
       // neighbor.
       from = before == null ? from : before.key;
       to = before == null ? largerEnd(to, Objects.requireNonNull(unknown.first()).value.end) : to;
     } else if (before != null && rangeAt(start) != null) {
       from = before.key;
     }
-    SortedTree.Node<Unknown> last = to.length == 0 ? null : unknown.before(to);
+    SortedTree.Node<UnknownRange> last = to.length == 0 ? null : unknown.lowerEntry(to);
     to = last == null ? to : largerEnd(to, last.value.end);
     return new StoredLocks(
-        maxKeys, keys, weight, unknown.removeRange(from, to).put(from, new Unknown(from, to)));
+        maxKeys, keys, weight, unknown.removeRange(from, to).put(from, new UnknownRange(from, to)));
   }
 
-  private static byte[] largerEnd(byte[] one, byte[] other) {
-    return Arrays.equals(Bytes.smallerEnd(one, other), one) ? other : one;
+  private static byte[] largerEnd(byte[] a, byte[] b) {
+    return Arrays.equals(Bytes.smallerEnd(a, b), a) ? b : a;
   }
 
   /**
@@ -216,31 +216,31 @@ final class StoredLocks {
    *
    * @param found the result of a scan that began after the range was created
    */
-  StoredLocks resolving(Unknown range, List<byte[]> found) {
+  StoredLocks withResolvedRange(UnknownRange range, List<byte[]> found) {
     if (unknown.get(range.start) != range
-        || found.stream().mapToInt(StoredLocks::weightOf).sum() > room()) {
+        || found.stream().mapToInt(StoredLocks::weightOf).sum() > remainingCapacity()) {
       return this;
     }
-    Replay known = new Replay(this, null);
-    found.forEach(known::put);
-    return new StoredLocks(maxKeys, known.keys, known.weight, unknown.remove(range.start));
+    KeySetBuilder builder = new KeySetBuilder(this, null);
+    found.forEach(builder::put);
+    return new StoredLocks(maxKeys, builder.keys, builder.weight, unknown.remove(range.start));
   }
 
-  private static final class Replay implements EncodedBatch.KeyVisitor {
+  private static final class KeySetBuilder implements EncodedBatch.KeyVisitor {
     /** Null to ignore deletions. */
-    private final @Nullable Predicate<byte[]> gone;
+    private final @Nullable Predicate<byte[]> isAbsent;
 
     private SortedTree<Boolean> keys;
     private int weight;
     private byte[] lastPut = Bytes.EMPTY;
 
-    Replay(StoredLocks from, @Nullable Predicate<byte[]> gone) {
+    KeySetBuilder(StoredLocks from, @Nullable Predicate<byte[]> isAbsent) {
       this.keys = from.keys;
       this.weight = from.weight;
-      this.gone = gone;
+      this.isAbsent = isAbsent;
     }
 
-    Replay of(EncodedBatch batch) {
+    KeySetBuilder apply(EncodedBatch batch) {
       batch.forEachKey(Cf.LOCK, this);
       return this;
     }
@@ -256,7 +256,7 @@ final class StoredLocks {
 
     @Override
     public void delete(byte[] key) {
-      if (gone != null && keys.get(key) != null && gone.test(key)) {
+      if (isAbsent != null && keys.get(key) != null && isAbsent.test(key)) {
         keys = keys.remove(key);
         weight -= weightOf(key);
       }
@@ -264,10 +264,10 @@ final class StoredLocks {
 
     @Override
     public void deleteRange(byte[] start, byte[] end) {
-      for (SortedTree.Node<Boolean> at = keys.atOrAfter(start);
-          at != null && Bytes.compare(at.key, end) < 0;
-          at = keys.after(at.key)) {
-        delete(at.key);
+      for (SortedTree.Node<Boolean> node = keys.ceilingEntry(start);
+          node != null && Bytes.compare(node.key, end) < 0;
+          node = keys.higherEntry(node.key)) {
+        delete(node.key);
       }
     }
   }

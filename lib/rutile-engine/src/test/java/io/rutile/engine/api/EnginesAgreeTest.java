@@ -132,7 +132,7 @@ class EnginesAgreeTest {
     byte[] lower = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     byte[] upper = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     try (EngineIterator one = rocks.iterator(cf, lower, upper, ReadOptions.DEFAULT);
-        InPlaceCursor inPlace = rocks.inPlace(cf, lower, upper, ReadOptions.DEFAULT);
+        InPlaceCursor inPlace = rocks.inPlaceCursor(cf, lower, upper, ReadOptions.DEFAULT);
         EngineIterator other = memory.iterator(cf, lower, upper, ReadOptions.DEFAULT)) {
       for (int move = 0; move < 20; move++) {
         byte[] key = key(random);

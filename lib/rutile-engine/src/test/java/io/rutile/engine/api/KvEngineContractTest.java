@@ -123,8 +123,8 @@ class KvEngineContractTest {
     try (EngineSnapshot snapshot = engine().snapshot()) {
       put(Cf.WRITE, "b", "later");
       for (int lookup = 0; lookup < 10; lookup++) {
-        try (PrefixCursor cursor = snapshot.nearby(Cf.WRITE);
-            PrefixCursor other = snapshot.nearby(Cf.WRITE)) {
+        try (PrefixCursor cursor = snapshot.prefixCursor(Cf.WRITE);
+            PrefixCursor other = snapshot.prefixCursor(Cf.WRITE)) {
           assertThat(cursor.seek(bytes("b"), 1)).isFalse();
           assertThat(cursor.seek(bytes("b"), 0)).isTrue();
           assertThat(other.seek(bytes("a"), 1)).isTrue();
@@ -135,10 +135,10 @@ class KvEngineContractTest {
           assertThat(other.next()).isFalse();
         }
       }
-      try (PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
+      try (PrefixCursor cursor = snapshot.prefixCursor(Cf.DEFAULT)) {
         assertThat(cursor.seek(bytes("a"), 0)).isFalse();
       }
-      kept = snapshot.nearby(Cf.WRITE);
+      kept = snapshot.prefixCursor(Cf.WRITE);
       assertThat(kept.seek(bytes("a"), 0)).isTrue();
     }
     // A cursor pins its data, so it may outlive its snapshot.
@@ -246,7 +246,7 @@ class KvEngineContractTest {
     Thread ingesting =
         new Thread(() -> engine().ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false));
     engine()
-        .betweenIngestions(() -> {
+        .runWithIngestBlocked(() -> {
           ingesting.start();
           while (ingesting.getState() != Thread.State.BLOCKED
               && ingesting.getState() != Thread.State.WAITING) {
@@ -305,16 +305,16 @@ class KvEngineContractTest {
         engine().write(batch, true);
       }
     });
-    long before = engine().changes();
+    long before = engine().changeCount();
     assertThat(keys(engine(), Cf.WRITE)).isEmpty();
     engine().sync();
-    assertThat(engine().changes()).isEqualTo(before);
+    assertThat(engine().changeCount()).isEqualTo(before);
   }
 
   private void assertCounted(Runnable change) {
-    long before = engine().changes();
+    long before = engine().changeCount();
     change.run();
-    assertThat(engine().changes()).isGreaterThan(before);
+    assertThat(engine().changeCount()).isGreaterThan(before);
   }
 
   @Test
@@ -370,8 +370,8 @@ class KvEngineContractTest {
         .extracting(EngineMetric::name)
         .contains("tikv_engine_size_bytes");
     assertThat(statistics.writeStalled()).isFalse();
-    assertThat(engine().diskUse())
-        .isEqualTo(new DiskUse(statistics.usedBytes(), statistics.unflushedBytes()));
+    assertThat(engine().diskUsage())
+        .isEqualTo(new EngineDiskUsage(statistics.usedBytes(), statistics.unflushedBytes()));
   }
 
   @Test
@@ -446,7 +446,7 @@ class KvEngineContractTest {
 
   @Test
   void multiGetStopsAfterLargeValues() {
-    byte[] value = new byte[EngineReader.MULTI_GET_BYTES / 3];
+    byte[] value = new byte[EngineReader.MAX_MULTI_GET_BYTES / 3];
     List<byte[]> keys = new ArrayList<>();
     WriteBatch batch = engine().newWriteBatch();
     for (byte i = 1; i <= 40; i++) {

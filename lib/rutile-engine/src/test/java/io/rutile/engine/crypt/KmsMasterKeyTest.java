@@ -191,11 +191,11 @@ class KmsMasterKeyTest {
   /** Opens the data keys. Fails unless every data key used so far is available. */
   private FileKeys start(MasterKeySettings master, MasterKeySettings previous) {
     return new EncryptionSettings("aes256-ctr", PERIOD, master, previous)
-        .keys(directory, inUse, kms, clock);
+        .openKeys(directory, inUse, kms, clock);
   }
 
   private void use(FileKeys keys) {
-    inUse.put(EncryptionHeader.keyId(keys.newPrefix()), directory.resolve("1.sst"));
+    inUse.put(EncryptionHeader.keyId(keys.newHeader()), directory.resolve("1.sst"));
   }
 
   private Path keyFile() {

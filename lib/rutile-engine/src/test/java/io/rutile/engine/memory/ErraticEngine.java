@@ -86,23 +86,23 @@ public final class ErraticEngine extends ForwardingEngine {
     }
 
     @Override
-    public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
       mayMiss();
       if (misbehaves()) {
         return new CopyingCursor(iterator(cf, lower, upper, options));
       }
       return (misbehaves() ? PoisoningCursor.around(plain) : plain)
-          .inPlace(cf, lower, upper, options);
+          .inPlaceCursor(cf, lower, upper, options);
     }
 
     @Override
-    public PrefixCursor nearby(Cf cf) {
-      return new Cursor(super.nearby(cf));
+    public PrefixCursor prefixCursor(Cf cf) {
+      return new Cursor(super.prefixCursor(cf));
     }
 
     @Override
-    public PrefixCursor versions() {
-      return new Cursor(super.versions());
+    public PrefixCursor versionCursor() {
+      return new Cursor(super.versionCursor());
     }
 
     @Override
@@ -111,8 +111,8 @@ public final class ErraticEngine extends ForwardingEngine {
     }
 
     @Override
-    public void keep(Cf cf, byte[] key, CachedRow row) {
-      plain.keep(cf, key, row);
+    public void offerToRowCache(Cf cf, byte[] key, CachedRow row) {
+      plain.offerToRowCache(cf, key, row);
     }
 
     @Override

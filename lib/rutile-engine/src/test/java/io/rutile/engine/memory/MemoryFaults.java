@@ -88,7 +88,7 @@ final class MemoryFaults implements FileIntegrity {
   }
 
   @Override
-  public void onSuspicion(Runnable newListener) {
+  public void setSuspectListener(Runnable newListener) {
     listener = newListener;
   }
 
@@ -110,7 +110,7 @@ final class MemoryFaults implements FileIntegrity {
   }
 
   @Override
-  public List<CorruptFile> inspect() {
+  public List<CorruptFile> verifySuspects() {
     return faults.values().stream()
         .map(Fault::file)
         .filter(file -> found.contains(file.name()))
@@ -118,15 +118,15 @@ final class MemoryFaults implements FileIntegrity {
   }
 
   @Override
-  public boolean takeBlobSuspicion() {
+  public boolean takeBlobCorruptionFlag() {
     return false;
   }
 
   @Override
-  public Drop drop(CorruptFile file) {
+  public DropResult drop(CorruptFile file) {
     if (faults.remove(file.name()) != null) {
       deleteRange.accept(file);
     }
-    return Drop.DONE;
+    return DropResult.DONE;
   }
 }

@@ -47,7 +47,7 @@ final class MemoryIterator implements EngineIterator {
   @Override
   public boolean seek(byte[] key) {
     requireOpen();
-    return moveTo(tree.atOrAfter(Bytes.compare(key, lower) < 0 ? lower : key));
+    return moveTo(tree.ceilingEntry(Bytes.compare(key, lower) < 0 ? lower : key));
   }
 
   @Override
@@ -55,30 +55,30 @@ final class MemoryIterator implements EngineIterator {
     requireOpen();
     return moveTo(
         upper.length > 0 && Bytes.compare(key, upper) >= 0
-            ? tree.before(upper)
-            : tree.atOrBefore(key));
+            ? tree.lowerEntry(upper)
+            : tree.floorEntry(key));
   }
 
   @Override
   public boolean seekToFirst() {
     requireOpen();
-    return moveTo(tree.atOrAfter(lower));
+    return moveTo(tree.ceilingEntry(lower));
   }
 
   @Override
   public boolean seekToLast() {
     requireOpen();
-    return moveTo(upper.length == 0 ? tree.last() : tree.before(upper));
+    return moveTo(upper.length == 0 ? tree.last() : tree.lowerEntry(upper));
   }
 
   @Override
   public boolean next() {
-    return moveTo(tree.after(current().key));
+    return moveTo(tree.higherEntry(current().key));
   }
 
   @Override
   public boolean prev() {
-    return moveTo(tree.before(current().key));
+    return moveTo(tree.lowerEntry(current().key));
   }
 
   @Override

@@ -134,7 +134,7 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     return PoisoningCursor.over(iterator(cf, lower, upper, options));
   }
 
@@ -151,7 +151,7 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public long changes() {
+  public long changeCount() {
     return changes;
   }
 
@@ -214,7 +214,7 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public synchronized void betweenIngestions(Runnable work) {
+  public synchronized void runWithIngestBlocked(Runnable work) {
     requireOpen();
     work.run();
   }
@@ -224,9 +224,9 @@ public final class MemoryKvEngine implements KvEngine {
     requireOpen();
     SortedTree<byte[]> tree = current.tree(cf);
     long bytes = 0;
-    for (SortedTree.Node<byte[]> at = tree.atOrAfter(start);
+    for (SortedTree.Node<byte[]> at = tree.ceilingEntry(start);
         at != null && Bytes.inRange(at.key, start, end);
-        at = tree.after(at.key)) {
+        at = tree.higherEntry(at.key)) {
       bytes += at.key.length + at.value.length;
     }
     return bytes;
@@ -237,9 +237,9 @@ public final class MemoryKvEngine implements KvEngine {
     requireOpen();
     SortedTree<byte[]> tree = current.tree(cf);
     long keys = 0;
-    for (SortedTree.Node<byte[]> at = tree.atOrAfter(start);
+    for (SortedTree.Node<byte[]> at = tree.ceilingEntry(start);
         at != null && Bytes.inRange(at.key, start, end);
-        at = tree.after(at.key)) {
+        at = tree.higherEntry(at.key)) {
       keys++;
     }
     return keys;
@@ -329,7 +329,7 @@ public final class MemoryKvEngine implements KvEngine {
     }
 
     @Override
-    public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
       return PoisoningCursor.over(iterator(cf, lower, upper, options));
     }
 

@@ -6,7 +6,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CopyingCursor;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
@@ -34,7 +34,7 @@ public final class PoisoningCursor extends InPlaceCursor {
   private final Lender keys = new Lender();
   private final Lender values = new Lender();
   private final Lender batches = new Lender();
-  private final EntriesAhead ahead = new EntriesAhead();
+  private final LookAheadBatch ahead = new LookAheadBatch();
   private boolean held;
 
   private PoisoningCursor(InPlaceCursor cursor, boolean emulatesLookAhead) {
@@ -46,8 +46,8 @@ public final class PoisoningCursor extends InPlaceCursor {
   public static EngineReader around(EngineReader reader) {
     return new ForwardingReader(reader) {
       @Override
-      public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-        return new PoisoningCursor(super.inPlace(cf, lower, upper, options), false);
+      public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+        return new PoisoningCursor(super.inPlaceCursor(cf, lower, upper, options), false);
       }
     };
   }
@@ -128,7 +128,7 @@ public final class PoisoningCursor extends InPlaceCursor {
   }
 
   @Override
-  public @Nullable EntriesAhead lookAhead(int most) {
+  public @Nullable LookAheadBatch lookAhead(int most) {
     List<Entry> entries = emulatesLookAhead ? stepAhead(most) : copyAhead(most);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (Entry entry : entries) {
@@ -141,13 +141,13 @@ public final class PoisoningCursor extends InPlaceCursor {
       Entry entry = entries.get(i);
       ahead.keys()[i] = at;
       ahead.keyLengths()[i] = entry.key.length;
-      ahead.shared()[i] = Arrays.mismatch(previous, entry.key);
+      ahead.sharedPrefixLengths()[i] = Arrays.mismatch(previous, entry.key);
       ahead.values()[i] = at + entry.key.length;
       ahead.valueLengths()[i] = entry.value.length;
       at += entry.key.length + entry.value.length;
       previous = entry.key;
     }
-    ahead.show(entries.size());
+    ahead.setSize(entries.size());
     return entries.isEmpty() ? null : ahead;
   }
 
@@ -162,7 +162,7 @@ public final class PoisoningCursor extends InPlaceCursor {
   }
 
   private List<Entry> copyAhead(int most) {
-    EntriesAhead shown = cursor.lookAhead(most);
+    LookAheadBatch shown = cursor.lookAhead(most);
     List<Entry> entries = new ArrayList<>();
     for (int i = 0; shown != null && i < shown.size(); i++) {
       entries.add(

@@ -20,7 +20,7 @@ class PoisoningCursorTest {
     }
     engine.write(batch, false);
     try (InPlaceCursor cursor =
-        engine.inPlace(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        engine.inPlaceCursor(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
       cursor.hold();
       cursor.seekToFirst();
       long[] addresses = {

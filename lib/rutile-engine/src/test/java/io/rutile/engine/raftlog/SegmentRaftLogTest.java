@@ -69,7 +69,7 @@ class SegmentRaftLogTest {
         append(log, 1, index, 900);
       }
       compact(log, 1, 60);
-      for (int purge = 0; purge < 2 * SegmentDirectory.SPARE_PURGES; purge++) {
+      for (int purge = 0; purge < 2 * SegmentDirectory.IDLE_PURGES_BEFORE_SHRINK; purge++) {
         log.purge(group -> assertThat(group).isNull());
       }
 
@@ -167,9 +167,9 @@ class SegmentRaftLogTest {
       assertThat(laggards).containsExactly(7L);
       compact(log, 7, 11);
       log.purge(laggards::add);
-      assertThat(log.contents().spareFiles()).isPositive();
+      assertThat(log.stats().recycledFiles()).isPositive();
       log.purge(0, laggards::add);
-      assertThat(log.contents().spareFiles()).isZero();
+      assertThat(log.stats().recycledFiles()).isZero();
       assertThat(laggards).containsExactly(7L);
     }
   }

@@ -162,12 +162,12 @@ class CacheOnlyReadsTest {
     return switch (kind) {
       case 0 -> () -> List.of(text(snapshot.get(Cf.WRITE, key(row))));
       case 1 -> () -> Arrays.stream(snapshot.multiGet(Cf.WRITE, keys)).map(v -> text(v)).toList();
-      case 2 -> () -> lookUp(snapshot.versions(), key(row));
-      case 3 -> () -> lookUp(snapshot.nearby(Cf.WRITE), key(row));
+      case 2 -> () -> lookUp(snapshot.versionCursor(), key(row));
+      case 3 -> () -> lookUp(snapshot.prefixCursor(Cf.WRITE), key(row));
       case 4 ->
           () ->
               lookUp(
-                  PrefixCursor.over(
+                  PrefixCursor.wrap(
                       snapshot.iterator(Cf.WRITE, key(0), key(ROWS), ReadOptions.DEFAULT)),
                   key(row));
       default -> () -> scan(snapshot, row, kind == FORWARD_SCAN);
@@ -193,7 +193,7 @@ class CacheOnlyReadsTest {
     List<String> values = new ArrayList<>();
     byte[] lower = forward ? key(row) : Bytes.EMPTY;
     byte[] upper = forward ? Bytes.EMPTY : key(row);
-    try (InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, options)) {
+    try (InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, lower, upper, options)) {
       cursor.hold();
       boolean valid = forward ? cursor.seekToFirst() : cursor.seekToLast();
       while (valid) {

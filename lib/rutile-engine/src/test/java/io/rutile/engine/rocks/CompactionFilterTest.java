@@ -58,7 +58,7 @@ class CompactionFilterTest {
       }
 
       @Override
-      public boolean drops(byte[] value) {
+      public boolean shouldDrop(byte[] value) {
         return value[value.length - 1] == '0';
       }
 

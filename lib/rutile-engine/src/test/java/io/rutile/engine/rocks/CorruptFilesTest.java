@@ -15,7 +15,7 @@ import io.rutile.engine.api.CorruptFile;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.FileIntegrity;
-import io.rutile.engine.api.FileIntegrity.Drop;
+import io.rutile.engine.api.FileIntegrity.DropResult;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.FileKeys;
@@ -60,7 +60,7 @@ class CorruptFilesTest {
   void dropWaitsForOlderSnapshotsAndKeepsNeighboringFiles() throws IOException {
     try (RocksKvEngine engine = open()) {
       AtomicInteger suspicions = new AtomicInteger();
-      engine.integrity().onSuspicion(suspicions::incrementAndGet);
+      engine.integrity().setSuspectListener(suspicions::incrementAndGet);
       writeCompacted(engine, "a");
       Path file = writeCompacted(engine, "b");
       writeCompacted(engine, "c");
@@ -78,12 +78,12 @@ class CorruptFilesTest {
 
       try (EngineSnapshot _ = engine.snapshot()) {
         deleteAll(engine, "b");
-        assertThat(engine.integrity().drop(corrupt)).isEqualTo(Drop.LATER);
+        assertThat(engine.integrity().drop(corrupt)).isEqualTo(DropResult.LATER);
         assertThat(file).exists();
       }
-      await().until(() -> engine.integrity().drop(corrupt) == Drop.DONE);
+      await().until(() -> engine.integrity().drop(corrupt) == DropResult.DONE);
 
-      assertThat(engine.integrity().inspect()).isEmpty();
+      assertThat(engine.integrity().verifySuspects()).isEmpty();
       assertThat(readAll(engine, "a") + readAll(engine, "c")).isEqualTo(2 * KEYS);
       assertThat(readAll(engine, "b")).isZero();
       engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
@@ -98,11 +98,11 @@ class CorruptFilesTest {
 
       writeFlushed(engine, "b");
 
-      await().until(() -> !engine.integrity().inspect().isEmpty());
+      await().until(() -> !engine.integrity().verifySuspects().isEmpty());
       writeFlushed(engine, "c");
       assertThat(readAll(engine, "c")).isEqualTo(KEYS);
       CorruptFile corrupt = onlyCorruptFile(engine);
-      await().until(() -> engine.integrity().drop(corrupt) == Drop.DONE);
+      await().until(() -> engine.integrity().drop(corrupt) == DropResult.DONE);
     }
   }
 
@@ -142,7 +142,7 @@ class CorruptFilesTest {
       engine.integrity().verify(file.getFileName().toString());
       deleteAll(engine, "b");
 
-      assertThat(engine.integrity().drop(onlyCorruptFile(engine))).isEqualTo(Drop.AT_CLOSE);
+      assertThat(engine.integrity().drop(onlyCorruptFile(engine))).isEqualTo(DropResult.AT_CLOSE);
     }
     try (RocksKvEngine engine = open()) {
       await().until(() -> Files.notExists(file));
@@ -163,7 +163,7 @@ class CorruptFilesTest {
       deleteAll(engine, "b");
 
       CorruptFile corrupt = onlyCorruptFile(engine);
-      await().until(() -> engine.integrity().drop(corrupt) == Drop.AT_CLOSE);
+      await().until(() -> engine.integrity().drop(corrupt) == DropResult.AT_CLOSE);
     }
     try (RocksKvEngine engine = open()) {
       await().until(() -> Files.notExists(file));
@@ -188,25 +188,25 @@ class CorruptFilesTest {
         flipMiddle(file);
         integrity.verify(file.getFileName().toString());
       }
-      List<CorruptFile> corrupt = integrity.inspect();
-      assertThat(integrity.drop(corrupt.getFirst())).isEqualTo(Drop.AT_CLOSE);
+      List<CorruptFile> corrupt = integrity.verifySuspects();
+      assertThat(integrity.drop(corrupt.getFirst())).isEqualTo(DropResult.AT_CLOSE);
 
       gate.acquireUninterruptibly();
       try {
         writeFlushed(engine, "c");
         writeFlushed(engine, "c");
         await().until(gate::hasQueuedThreads);
-        assertThat(integrity.drop(corrupt.getLast())).isEqualTo(Drop.LATER);
+        assertThat(integrity.drop(corrupt.getLast())).isEqualTo(DropResult.LATER);
         assertThat(savedOptions()).containsOnlyOnce(PAUSED);
 
         engine.configure(config.with(Map.of("rocksdb.defaultcf.max-write-buffer-number", 7)));
-        assertThat(integrity.drop(corrupt.getFirst())).isEqualTo(Drop.AT_CLOSE);
+        assertThat(integrity.drop(corrupt.getFirst())).isEqualTo(DropResult.AT_CLOSE);
         assertThat(savedOptions()).contains("max_write_buffer_number=7").containsOnlyOnce(PAUSED);
       } finally {
         gate.release();
       }
 
-      await().until(() -> integrity.drop(corrupt.getLast()) == Drop.DONE);
+      await().until(() -> integrity.drop(corrupt.getLast()) == DropResult.DONE);
       await().until(() -> engine.basicStatistics().level0Files() == 0);
     }
   }
@@ -233,7 +233,7 @@ class CorruptFilesTest {
       FileIntegrity integrity = engine.integrity();
       integrity.verify(replaced.getFileName().toString());
       integrity.verify(lost.getFileName().toString());
-      assertThat(integrity.inspect()).isEmpty();
+      assertThat(integrity.verifySuspects()).isEmpty();
 
       Files.delete(lost);
       integrity.files().forEach(file -> integrity.verify(file.name()));
@@ -252,11 +252,11 @@ class CorruptFilesTest {
       assertThat(integrity.recheck(onlyCorruptFile(engine))).isFalse();
       Files.move(away, file);
       assertThat(integrity.recheck(onlyCorruptFile(engine))).isTrue();
-      assertThat(integrity.inspect()).isEmpty();
+      assertThat(integrity.verifySuspects()).isEmpty();
 
       Files.move(file, away);
       integrity.verify(file.getFileName().toString());
-      assertThat(integrity.drop(onlyCorruptFile(engine))).isEqualTo(Drop.AT_CLOSE);
+      assertThat(integrity.drop(onlyCorruptFile(engine))).isEqualTo(DropResult.AT_CLOSE);
       Files.move(away, file);
       assertThat(integrity.recheck(onlyCorruptFile(engine))).isFalse();
     }
@@ -291,7 +291,7 @@ class CorruptFilesTest {
       assertThatThrownBy(() -> engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true))
           .matches(EngineException::isCorruption);
 
-      assertThat(engine.integrity().takeBlobSuspicion()).isTrue();
+      assertThat(engine.integrity().takeBlobCorruptionFlag()).isTrue();
       writeFlushed(engine, "f");
       assertThat(readAll(engine, "f")).isEqualTo(KEYS);
     }
@@ -323,13 +323,13 @@ class CorruptFilesTest {
   void aManifestRecordIsSplitAtTheEndOfABlock() {
     byte[] edit = {1, 2, 3, 4, 5, 6};
     int block = 32 * 1024;
-    assertThat(LogFormat.record(edit, block - 13)).hasSize(13).endsWith(edit);
-    assertThat(LogFormat.record(edit, block - 6))
+    assertThat(LogFormat.encodeRecord(edit, block - 13)).hasSize(13).endsWith(edit);
+    assertThat(LogFormat.encodeRecord(edit, block - 6))
         .hasSize(19)
         .startsWith(new byte[6])
-        .endsWith(LogFormat.record(edit, 0));
+        .endsWith(LogFormat.encodeRecord(edit, 0));
     ByteBuffer split =
-        ByteBuffer.wrap(LogFormat.record(edit, block - 9)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.wrap(LogFormat.encodeRecord(edit, block - 9)).order(ByteOrder.LITTLE_ENDIAN);
     assertThat(List.of(split.getShort(4), split.get(6), split.getShort(13), split.get(15)))
         .containsExactly((short) 2, (byte) 2, (short) 4, (byte) 4);
   }
@@ -398,7 +398,7 @@ class CorruptFilesTest {
   }
 
   private static CorruptFile onlyCorruptFile(RocksKvEngine engine) {
-    List<CorruptFile> found = engine.integrity().inspect();
+    List<CorruptFile> found = engine.integrity().verifySuspects();
     assertThat(found).hasSize(1);
     return found.getFirst();
   }

@@ -45,7 +45,7 @@ class DeletedSpaceTest {
       engine.write(batch, false);
     }
     engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
-    fullBytes = engine.diskUse().usedBytes();
+    fullBytes = engine.diskUsage().usedBytes();
   }
 
   @AfterEach
@@ -73,7 +73,7 @@ class DeletedSpaceTest {
 
     assertThat(reclaimSpace()).isTrue();
 
-    assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes * 6 / 10);
+    assertThat(engine.diskUsage().usedBytes()).isLessThan(fullBytes * 6 / 10);
     assertThat(reclaimSpace()).isFalse();
   }
 
@@ -87,7 +87,7 @@ class DeletedSpaceTest {
 
     assertThat(reclaimSpace()).as("in the same pass").isFalse();
     assertThat(reclaimSpace()).isTrue();
-    assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes / 10);
+    assertThat(engine.diskUsage().usedBytes()).isLessThan(fullBytes / 10);
   }
 
   @Test
@@ -125,7 +125,7 @@ class DeletedSpaceTest {
 
     assertThat(reclaimSpace()).isTrue();
 
-    assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes / 10);
+    assertThat(engine.diskUsage().usedBytes()).isLessThan(fullBytes / 10);
     assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(9))).hasSize(VALUE_BYTES);
   }
 

@@ -259,14 +259,14 @@ class DiskFullTest {
   @Test
   void aDataKeyThatExpiresOnAFullDiskStaysInUse() throws IOException {
     FileKeys keys = keys(Duration.ZERO);
-    keys.newPrefix();
+    keys.newHeader();
     Path filler = fill();
-    byte[] prefix = keys.newPrefix();
+    byte[] prefix = keys.newHeader();
 
     assertThat(keys(Duration.ZERO).cipher(prefix)).as("after a restart").isNotNull();
     Files.delete(filler);
     long before = Files.size(disk.resolve("encryption.keys"));
-    keys.newPrefix();
+    keys.newHeader();
     assertThat(Files.size(disk.resolve("encryption.keys"))).isGreaterThan(before);
   }
 
@@ -295,7 +295,7 @@ class DiskFullTest {
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config);
         EngineSnapshot snapshot = engine.snapshot();
         InPlaceCursor cursor =
-            snapshot.inPlace(Cf.WRITE, Numbers.longBytes(100), new byte[0], many)) {
+            snapshot.inPlaceCursor(Cf.WRITE, Numbers.longBytes(100), new byte[0], many)) {
       cursor.hold();
       assertThat(cursor.seekToFirst()).isTrue();
       assertThat(cursor.key()).isEqualTo(Numbers.longBytes(count - 1));

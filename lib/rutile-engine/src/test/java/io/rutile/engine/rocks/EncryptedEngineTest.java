@@ -251,7 +251,7 @@ class EncryptedEngineTest {
   void zerosAreCutFromAManifestOnlyAfterItsLastRecord() throws IOException {
     FileKeys keys = keys("ab");
     Path manifest = directory.resolve("MANIFEST-000001");
-    byte[] prefix = keys.newPrefix();
+    byte[] prefix = keys.newHeader();
     byte[] record = new byte[7 + 20];
     record[4] = 20;
     keys.cipher(prefix).apply(prefix.length, record, 0, record.length);

@@ -22,7 +22,7 @@ class IdleMemtablesTest {
   @Test
   void aLargeMemtableIsFlushedOnceItsWritesHaveEnded() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
-      long writes = IdleMemtables.BYTES_MIN / VALUE_BYTES + 3 * IdleMemtables.IDLE_CHECKS;
+      long writes = IdleMemtables.MIN_FLUSH_BYTES / VALUE_BYTES + 3 * IdleMemtables.IDLE_CHECKS;
       for (int i = 0; i < writes; i++) {
         try (WriteBatch batch = engine.newWriteBatch()) {
           batch.put(Cf.DEFAULT, Numbers.longBytes(i), new byte[VALUE_BYTES]);
@@ -30,14 +30,14 @@ class IdleMemtablesTest {
         }
         engine.maintain();
       }
-      assertThat(engine.diskUse().unflushedBytes()).isGreaterThan(writes * VALUE_BYTES);
+      assertThat(engine.diskUsage().unflushedBytes()).isGreaterThan(writes * VALUE_BYTES);
 
       for (int i = 0; i < IdleMemtables.IDLE_CHECKS; i++) {
         engine.maintain();
       }
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> engine.diskUse().unflushedBytes() < IdleMemtables.BYTES_MIN);
+          .until(() -> engine.diskUsage().unflushedBytes() < IdleMemtables.MIN_FLUSH_BYTES);
       assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(0))).hasSize(VALUE_BYTES);
     }
   }
@@ -45,7 +45,7 @@ class IdleMemtablesTest {
   @Test
   void aTinyMemtableDoesNotPinTheWalOfAnIdleEngine() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
-      for (int i = 0; i < IdleMemtables.WAL_BYTES_MIN / VALUE_BYTES; i++) {
+      for (int i = 0; i < IdleMemtables.MIN_WAL_BYTES / VALUE_BYTES; i++) {
         try (WriteBatch batch = engine.newWriteBatch()) {
           batch.put(Cf.DEFAULT, Numbers.longBytes(i), new byte[VALUE_BYTES]);
           batch.put(Cf.RAFT, Numbers.longBytes(0), Numbers.longBytes(i));

@@ -91,10 +91,10 @@ class PooledIteratorTest {
   void closedCursorCannotAccessReusedIterator() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, CONFIG)) {
       EngineSnapshot snapshot = engine.snapshot();
-      InPlaceCursor first = snapshot.inPlace(Cf.WRITE, key(1), key(2), ReadOptions.DEFAULT);
+      InPlaceCursor first = snapshot.inPlaceCursor(Cf.WRITE, key(1), key(2), ReadOptions.DEFAULT);
       first.close();
       assertThat(engine.openHandles()).as("the snapshot and an idle iterator").isEqualTo(2);
-      InPlaceCursor second = snapshot.inPlace(Cf.WRITE, key(3), key(4), ReadOptions.DEFAULT);
+      InPlaceCursor second = snapshot.inPlaceCursor(Cf.WRITE, key(3), key(4), ReadOptions.DEFAULT);
       assertThat(engine.openHandles()).isEqualTo(2);
 
       first.close();
@@ -112,9 +112,9 @@ class PooledIteratorTest {
     RocksKvEngine rocks = RocksKvEngine.open(directory, CONFIG);
     try (StagedEngine engine = new StagedEngine(rocks, 16, 16);
         EngineSnapshot paused = engine.snapshot()) {
-      InPlaceCursor running = paused.inPlace(Cf.WRITE, key(1), key(2), ReadOptions.DEFAULT);
-      paused.inPlace(Cf.DEFAULT, key(1), key(2), ReadOptions.DEFAULT).close();
-      paused.versions().close();
+      InPlaceCursor running = paused.inPlaceCursor(Cf.WRITE, key(1), key(2), ReadOptions.DEFAULT);
+      paused.inPlaceCursor(Cf.DEFAULT, key(1), key(2), ReadOptions.DEFAULT).close();
+      paused.versionCursor().close();
       assertThat(rocks.openHandles()).isEqualTo(4);
 
       engine.maintain();
@@ -132,7 +132,7 @@ class PooledIteratorTest {
     List<Integer> of(EngineSnapshot snapshot) {
       List<Integer> rows = new ArrayList<>();
       ReadOptions options = ReadOptions.DEFAULT.withEntries(limit);
-      try (InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, key(from), key(to), options)) {
+      try (InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, key(from), key(to), options)) {
         cursor.hold();
         boolean valid = forward ? cursor.seekToFirst() : cursor.seekToLast();
         while (valid) {
@@ -177,7 +177,7 @@ class PooledIteratorTest {
 
   /** Returns keys of varying length, some at or just over the limit for pooled iterators. */
   private static byte[] key(int row) {
-    int length = row % 7 == 0 ? IteratorBounds.KEY_BYTES_MAX + row % 2 : 12 + row % 5;
+    int length = row % 7 == 0 ? IteratorBounds.MAX_KEY_BYTES + row % 2 : 12 + row % 5;
     return ByteBuffer.allocate(length).putInt(row).array();
   }
 }

@@ -43,7 +43,7 @@ class PrefixCursorTest {
         engine.write(batch, false);
       }
       try (EngineSnapshot snapshot = engine.snapshot();
-          PrefixCursor cursor = snapshot.nearby(Cf.WRITE)) {
+          PrefixCursor cursor = snapshot.prefixCursor(Cf.WRITE)) {
         assertThat(cursor.seek(FILTERED, "key".length())).isTrue();
         engine.flush();
         engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
@@ -82,7 +82,7 @@ class PrefixCursorTest {
         try (EngineSnapshot snapshot = engine.snapshot()) {
           for (int user = 0; user < 10; user++) {
             try (PrefixCursor cursor =
-                random.nextBoolean() ? snapshot.versions() : snapshot.nearby(Cf.WRITE)) {
+                random.nextBoolean() ? snapshot.versionCursor() : snapshot.prefixCursor(Cf.WRITE)) {
               move(cursor, model, random);
             }
           }
@@ -127,7 +127,7 @@ class PrefixCursorTest {
     }
 
     @Override
-    public boolean drops(byte[] value) {
+    public boolean shouldDrop(byte[] value) {
       return true;
     }
 

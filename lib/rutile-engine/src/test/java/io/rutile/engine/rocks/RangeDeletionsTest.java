@@ -37,7 +37,7 @@ class RangeDeletionsTest {
         deletes.deleteRange(Cf.DEFAULT, new byte[] {range}, new byte[] {range, 100});
       }
       engine.write(puts, false);
-      assertThat(RangeDeletions.resolve(engine, deletes, 4096, _ -> {}).sizeBytes())
+      assertThat(RangeDeletions.rewrite(engine, deletes, 4096, _ -> {}).sizeBytes())
           .isBetween(3_000_000L, 4L << 20);
 
       engine.write(deletes, false);

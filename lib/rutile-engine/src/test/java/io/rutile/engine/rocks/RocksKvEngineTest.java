@@ -199,7 +199,7 @@ class RocksKvEngineTest {
       counting.setPerfLevel(PerfLevel.ENABLE_COUNT);
       PerfContext counts = counting.getPerfContext();
       counts.reset();
-      try (PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
+      try (PrefixCursor cursor = snapshot.prefixCursor(Cf.DEFAULT)) {
         cursor.seek(key, key.length);
         cursor.seek(key(1), key.length);
       }
@@ -225,7 +225,7 @@ class RocksKvEngineTest {
       }
       int prefix = "key000".length();
       try (EngineSnapshot snapshot = engine.snapshot();
-          PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
+          PrefixCursor cursor = snapshot.prefixCursor(Cf.DEFAULT)) {
         assertThat(cursor.seek(key(1), prefix)).isTrue();
         assertThat(cursor.key()).isEqualTo(key(300));
         assertThat(cursor.next()).isTrue();
@@ -514,7 +514,7 @@ class RocksKvEngineTest {
   private static long sumInPlace(EngineSnapshot snapshot) {
     long sum = 0;
     try (InPlaceCursor cursor =
-        snapshot.inPlace(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        snapshot.inPlaceCursor(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
       cursor.hold();
       int entries = 0;
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
@@ -534,7 +534,7 @@ class RocksKvEngineTest {
     try (RocksKvEngine engine = open(temporary.resolve("db"))) {
       fill(engine, 0, 3);
       InPlaceCursor cursor =
-          engine.inPlace(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT);
+          engine.inPlaceCursor(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT);
       assertThatThrownBy(cursor::seekToFirst).isInstanceOf(IllegalStateException.class);
       cursor.hold();
       assertThat(cursor.seek(key(1))).isTrue();

@@ -95,7 +95,7 @@ class RowFilterTest {
       ReadCounters before = engine.readCounters();
       for (int row = 0; row < rows; row += rows / lookups) {
         try (EngineSnapshot snapshot = engine.snapshot();
-            PrefixCursor cursor = snapshot.versions()) {
+            PrefixCursor cursor = snapshot.versionCursor()) {
           assertThat(seek(cursor, version(2L * row + 1, 99))).isFalse();
         }
       }
@@ -150,7 +150,7 @@ class RowFilterTest {
 
   private static void compare(RocksKvEngine engine, TreeSet<byte[]> model) {
     try (EngineSnapshot snapshot = engine.snapshot();
-        PrefixCursor versions = snapshot.versions();
+        PrefixCursor versions = snapshot.versionCursor();
         EngineIterator scan =
             snapshot.iterator(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
       for (byte[] key : model) {
@@ -172,7 +172,7 @@ class RowFilterTest {
     double before = dataBlockReads(engine);
     for (int row = 0; row < ROWS; row++) {
       try (EngineSnapshot snapshot = engine.snapshot();
-          PrefixCursor cursor = snapshot.versions()) {
+          PrefixCursor cursor = snapshot.versionCursor()) {
         assertThat(seek(cursor, version(2L * row + offset, 99))).isEqualTo(offset == 0);
       }
     }

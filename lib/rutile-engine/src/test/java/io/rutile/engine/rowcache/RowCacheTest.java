@@ -38,7 +38,7 @@ class RowCacheTest {
   private final KvEngine engine =
       IndexedEngine.over(
           withWriteHook(new MemoryKvEngine()),
-          IndexOptions.defaults(1 << 20).only(true, true, true, false));
+          IndexOptions.defaults(1 << 20).withEnabled(true, true, true, false));
   private final RowCache rows = (RowCache) engine.cachedRows();
 
   @AfterEach
@@ -80,8 +80,8 @@ class RowCacheTest {
 
   /** Offers the row twice, because the cache may not admit it the first time. */
   private static void keep(EngineSnapshot snapshot, Cf cf, String key, CachedRow row) {
-    snapshot.keep(cf, bytes(key), row);
-    snapshot.keep(cf, bytes(key), row);
+    snapshot.offerToRowCache(cf, bytes(key), row);
+    snapshot.offerToRowCache(cf, bytes(key), row);
   }
 
   private void keepNow(Cf cf, String key, String value) {

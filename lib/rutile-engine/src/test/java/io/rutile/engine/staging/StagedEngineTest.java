@@ -68,8 +68,8 @@ class StagedEngineTest {
     }
 
     @Override
-    public long changes() {
-      return super.changes() - filtered;
+    public long changeCount() {
+      return super.changeCount() - filtered;
     }
 
     @Override
@@ -291,7 +291,7 @@ class StagedEngineTest {
     byte[] lower = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     byte[] upper = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
     try (EngineIterator iterator = actual.iterator(cf, lower, upper, ReadOptions.DEFAULT);
-        InPlaceCursor cursor = actual.inPlace(cf, lower, upper, ReadOptions.DEFAULT);
+        InPlaceCursor cursor = actual.inPlaceCursor(cf, lower, upper, ReadOptions.DEFAULT);
         EngineIterator wanted = expected.iterator(cf, lower, upper, ReadOptions.DEFAULT)) {
       cursor.hold();
       for (int move = 0; move < 12; move++) {
@@ -352,7 +352,7 @@ class StagedEngineTest {
     }
     engine.sync();
 
-    assertThat(stored.changes()).isZero();
+    assertThat(stored.changeCount()).isZero();
   }
 
   @Test
@@ -445,7 +445,7 @@ class StagedEngineTest {
     write(batch -> batch.delete(Cf.WRITE, delete));
 
     try (EngineSnapshot snapshot = engine.snapshot();
-        PrefixCursor versions = snapshot.versions()) {
+        PrefixCursor versions = snapshot.versionCursor()) {
       assertThat(versions.seek(delete, 0)).isFalse();
     }
   }

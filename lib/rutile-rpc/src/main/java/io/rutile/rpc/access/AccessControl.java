@@ -50,16 +50,16 @@ public final class AccessControl implements ServerInterceptor {
   }
 
   /** Enforces this policy from now on. */
-  public synchronized void update(Policy changed) {
-    if (isLoaded() && changed.equals(policy.source())) {
+  public synchronized void update(Policy newPolicy) {
+    if (isLoaded() && newPolicy.equals(policy.source())) {
       return;
     }
-    policy = new AccessPolicy(changed);
+    policy = new AccessPolicy(newPolicy);
     streams.forEach(GuardedCall::recheck);
-    if (changed.getVersion() > 0) {
+    if (newPolicy.getVersion() > 0) {
       LOG.atInfo()
-          .addKeyValue("enabled", changed.getEnabled())
-          .addKeyValue("version", changed.getVersion())
+          .addKeyValue("enabled", newPolicy.getEnabled())
+          .addKeyValue("version", newPolicy.getVersion())
           .log("loaded access policy");
     }
   }
@@ -90,7 +90,7 @@ public final class AccessControl implements ServerInterceptor {
     // Registered before the first check, so that no update falls between the two.
     streams.add(guarded);
     Context context =
-        Context.current().withValues(Caller.OF_STREAM, caller, BYPASS, guarded::passesUnchanged);
+        Context.current().withValues(Caller.CURRENT_STREAM, caller, BYPASS, guarded::passesUnchanged);
     Context outer = context.attach();
     try {
       return guarded.start(headers, next);
@@ -106,7 +106,7 @@ public final class AccessControl implements ServerInterceptor {
    * Returns a predicate for the stream that this thread is starting. It tells whether the stream's
    * next message may bypass this interceptor.
    */
-  public static BooleanSupplier bypassOfStream() {
+  public static BooleanSupplier currentStreamBypass() {
     return BYPASS.get();
   }
 
@@ -146,7 +146,7 @@ public final class AccessControl implements ServerInterceptor {
           .addKeyValue("denials", count)
           .log("access denied");
     }
-    String who = name.isEmpty() ? "a caller without a certificate name" : '"' + name + '"';
-    return AccessDeniedException.denied(who + " may not " + action);
+    String subject = name.isEmpty() ? "a caller without a certificate name" : '"' + name + '"';
+    return AccessDeniedException.denied(subject + " may not " + action);
   }
 }

@@ -82,10 +82,10 @@ public final class AccessPolicy {
         Map.copyOf(keyspaces));
   }
 
-  private static KeySet keys(Rule rule, Predicate<Grant> wanted) {
+  private static KeySet keys(Rule rule, Predicate<Grant> filter) {
     return KeySet.of(
         rule.getGrantsList().stream()
-            .filter(wanted)
+            .filter(filter)
             .flatMap(grant -> prefixes(grant).stream())
             .map(KeyRange::withPrefix)
             .toList());
@@ -115,10 +115,10 @@ public final class AccessPolicy {
    * @param chain the original caller, then each server that forwarded the call
    */
   public String principal(List<String> chain) {
-    int at = chain.size() - 1;
-    while (at > 0 && privilegesOf(chain.get(at)).has(Right.CLUSTER)) {
-      at--;
+    int index = chain.size() - 1;
+    while (index > 0 && privilegesOf(chain.get(index)).has(Right.CLUSTER)) {
+      index--;
     }
-    return chain.get(at);
+    return chain.get(index);
   }
 }

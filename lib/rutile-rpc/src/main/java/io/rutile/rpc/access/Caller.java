@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * policy is unchanged, a lookup costs two volatile reads. Thread-safe.
  */
 public final class Caller {
-  static final Context.Key<Caller> OF_STREAM = Context.key("caller");
+  static final Context.Key<Caller> CURRENT_STREAM = Context.key("caller");
 
   private record Resolved(AccessPolicy policy, String name, Privileges privileges) {}
 
@@ -28,8 +28,8 @@ public final class Caller {
   }
 
   /** The caller of the stream that this thread is starting; null on a server without TLS. */
-  public static @Nullable Caller ofStream() {
-    return OF_STREAM.get();
+  public static @Nullable Caller ofCurrentStream() {
+    return CURRENT_STREAM.get();
   }
 
   private Resolved resolve(AccessPolicy policy) {
@@ -47,13 +47,13 @@ public final class Caller {
   }
 
   private Resolved current() {
-    Resolved known = resolved;
+    Resolved cached = resolved;
     AccessPolicy policy = control.policy();
-    if (known.policy != policy) {
-      known = resolve(policy);
-      resolved = known;
+    if (cached.policy != policy) {
+      cached = resolve(policy);
+      resolved = cached;
     }
-    return known;
+    return cached;
   }
 
   public Privileges privileges() {
@@ -99,9 +99,9 @@ public final class Caller {
    * @param action the denied action, as a verb phrase that follows "may not" in the message
    */
   public AccessDeniedException deny(String action) {
-    Resolved now = current();
-    return now.policy == AccessPolicy.PENDING
+    Resolved current = current();
+    return current.policy == AccessPolicy.PENDING
         ? AccessDeniedException.retry("this server has not loaded the access policy from PD yet")
-        : control.denied(now.name, action);
+        : control.denied(current.name, action);
   }
 }

@@ -66,7 +66,7 @@ public final class CallerChain {
   private static String decode(String name) {
     try {
       return URLDecoder.decode(name, UTF_8);
-    } catch (IllegalArgumentException malformed) {
+    } catch (IllegalArgumentException e) {
       return PeerNames.ANONYMOUS;
     }
   }

@@ -21,7 +21,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final String method;
   private final Right right;
   private final Consumer<GuardedCall<Q, R>> onEnd;
-  private volatile boolean refused;
+  private volatile boolean denied;
 
   // Guarded by this.
   private boolean closed;
@@ -40,15 +40,15 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     try {
       caller.require(right, method);
     } catch (AccessDeniedException e) {
-      refuse(e);
-      return new Requests(new Listener<>() {});
+      deny(e);
+      return new RequestListener(new Listener<>() {});
     }
-    return new Requests(next.startCall(this, headers));
+    return new RequestListener(next.startCall(this, headers));
   }
 
   /** Whether every message would be allowed unchanged. */
   boolean passesUnchanged() {
-    return !refused && right != Right.KEYS && caller.privileges().has(right);
+    return !denied && right != Right.KEYS && caller.privileges().has(right);
   }
 
   /**
@@ -59,41 +59,41 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     try {
       caller.require(right, method);
     } catch (AccessDeniedException e) {
-      refuse(e);
+      deny(e);
       return;
     }
-    KeySet before = readable;
+    KeySet previouslyReadable = readable;
     readable = caller.privileges().readable();
-    if (right == Right.KEYS && !readable.containsAll(before)) {
-      refuse(AccessDeniedException.retry("the caller's access rule changed; subscribe again"));
+    if (right == Right.KEYS && !readable.containsAll(previouslyReadable)) {
+      deny(AccessDeniedException.retry("the caller's access rule changed; subscribe again"));
     }
   }
 
-  private synchronized void refuse(AccessDeniedException cause) {
+  private synchronized void deny(AccessDeniedException cause) {
     if (!closed) {
       closed = true;
-      refused = true;
+      denied = true;
       super.close(cause.status(), new Metadata());
     }
   }
 
   @Override
   public synchronized void sendHeaders(Metadata headers) {
-    if (!refused) {
+    if (!denied) {
       super.sendHeaders(headers);
     }
   }
 
   @Override
   public synchronized void sendMessage(R message) {
-    if (!refused) {
+    if (!denied) {
       super.sendMessage(message);
     }
   }
 
   @Override
   public synchronized void close(Status status, Metadata trailers) {
-    if (!refused) {
+    if (!denied) {
       closed = true;
       super.close(status, trailers);
     }
@@ -101,18 +101,18 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public boolean isCancelled() {
-    return refused || super.isCancelled();
+    return denied || super.isCancelled();
   }
 
-  private final class Requests extends SimpleForwardingServerCallListener<Q> {
-    Requests(Listener<Q> handler) {
+  private final class RequestListener extends SimpleForwardingServerCallListener<Q> {
+    RequestListener(Listener<Q> handler) {
       super(handler);
     }
 
     @Override
     @SuppressWarnings("unchecked") // Confining preserves the request's type.
     public void onMessage(Q request) {
-      if (refused) {
+      if (denied) {
         return;
       }
       Q allowed;
@@ -120,7 +120,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         caller.require(right, method);
         allowed = right == Right.KEYS ? (Q) caller.confine((Message) request) : request;
       } catch (AccessDeniedException e) {
-        refuse(e);
+        deny(e);
         return;
       }
       super.onMessage(allowed);
@@ -128,7 +128,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
     @Override
     public void onHalfClose() {
-      if (!refused) {
+      if (!denied) {
         super.onHalfClose();
       }
     }
@@ -142,7 +142,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     @Override
     public void onComplete() {
       onEnd.accept(GuardedCall.this);
-      if (refused) {
+      if (denied) {
         super.onCancel();
       } else {
         super.onComplete();

@@ -28,7 +28,7 @@ public final class KeySet {
       KeyRange last = merged.isEmpty() ? null : merged.getLast();
       if (last == null || (last.end().length > 0 && Bytes.compare(next.start(), last.end()) > 0)) {
         merged.add(next);
-      } else if (!reaches(last, next.end())) {
+      } else if (!extendsTo(last, next.end())) {
         merged.set(merged.size() - 1, new KeyRange(last.start(), next.end()));
       }
     }
@@ -44,8 +44,8 @@ public final class KeySet {
   }
 
   public boolean contains(KeyRange range) {
-    KeyRange around = rangeOf(range.start());
-    return around != null && reaches(around, range.end());
+    KeyRange enclosing = rangeOf(range.start());
+    return enclosing != null && extendsTo(enclosing, range.end());
   }
 
   boolean containsAll(KeySet other) {
@@ -54,8 +54,8 @@ public final class KeySet {
 
   boolean overlaps(KeySet other) {
     for (KeyRange range : ranges) {
-      for (KeyRange theirs : other.ranges) {
-        if (Bytes.overlap(range.start(), range.end(), theirs.start(), theirs.end())) {
+      for (KeyRange otherRange : other.ranges) {
+        if (Bytes.overlap(range.start(), range.end(), otherRange.start(), otherRange.end())) {
           return true;
         }
       }
@@ -64,11 +64,11 @@ public final class KeySet {
   }
 
   /** The parts of a range that are in this set, in key order. */
-  public List<KeyRange> within(KeyRange range) {
-    return ranges().stream().map(range::intersection).filter(part -> !part.isEmpty()).toList();
+  public List<KeyRange> intersect(KeyRange range) {
+    return ranges().stream().map(range::intersection).filter(overlap -> !overlap.isEmpty()).toList();
   }
 
-  private static boolean reaches(KeyRange range, byte[] end) {
+  private static boolean extendsTo(KeyRange range, byte[] end) {
     return range.end().length == 0 || (end.length > 0 && Bytes.compare(end, range.end()) <= 0);
   }
 

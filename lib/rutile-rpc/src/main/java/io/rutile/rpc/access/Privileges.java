@@ -21,7 +21,7 @@ public record Privileges(
     return new Privileges(right, keys, keys, keys, Map.of());
   }
 
-  public boolean has(Right wanted) {
-    return right.compareTo(wanted) >= 0;
+  public boolean has(Right required) {
+    return right.compareTo(required) >= 0;
   }
 }

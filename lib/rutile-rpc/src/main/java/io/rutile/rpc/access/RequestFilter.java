@@ -9,9 +9,9 @@ import com.google.protobuf.Message;
 @FunctionalInterface
 public interface RequestFilter {
   /** Rejects every request, for a server that holds no tenant data. */
-  RequestFilter REFUSE_ALL =
+  RequestFilter REJECT_ALL =
       (tenant, request) -> {
-        throw refusal(tenant, request);
+        throw unsupportedRequest(tenant, request);
       };
 
   /**
@@ -22,7 +22,7 @@ public interface RequestFilter {
   Message confine(Caller tenant, Message request);
 
   /** Returns the exception for a request type that no tenant may send. */
-  static AccessDeniedException refusal(Caller tenant, Message request) {
+  static AccessDeniedException unsupportedRequest(Caller tenant, Message request) {
     return tenant.deny("send " + request.getDescriptorForType().getFullName(), Right.ADMIN);
   }
 }

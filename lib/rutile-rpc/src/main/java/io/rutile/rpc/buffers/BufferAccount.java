@@ -18,7 +18,7 @@ public final class BufferAccount extends CountingAllocator {
    * Reading the process-wide total causes a CPU cache miss, so a connection checks it only after
    * allocating this many bytes.
    */
-  private static final int CHECK_BYTES = 256 << 10;
+  private static final int CHECK_INTERVAL_BYTES = 256 << 10;
 
   final BufferAccount connection;
 
@@ -29,9 +29,9 @@ public final class BufferAccount extends CountingAllocator {
   final Set<BufferAccount> calls;
 
   /** The call's HTTP/2 stream ID, which is larger for newer calls; 0 for the connection itself. */
-  final int order;
+  final int streamId;
 
-  private final NetworkBuffers all;
+  private final NetworkBuffers networkBuffers;
   private final Runnable onEvicted;
 
   // Written under the monitor.
@@ -40,7 +40,7 @@ public final class BufferAccount extends CountingAllocator {
   private long externalBytes;
   private boolean closed;
 
-  private volatile long movedNanos;
+  private volatile long lastProgressNanos;
   private volatile long unreadNanos;
   private volatile boolean peer;
   private volatile boolean evicted;
@@ -49,13 +49,13 @@ public final class BufferAccount extends CountingAllocator {
    * Not synchronized: a lost update only shifts the next check. The initial value makes a new
    * connection check immediately.
    */
-  private int uncheckedBytes = CHECK_BYTES;
+  private int uncheckedBytes = CHECK_INTERVAL_BYTES;
 
-  BufferAccount(NetworkBuffers all, @Nullable BufferAccount parent, int order, Runnable onEvicted) {
-    this.all = all;
+  BufferAccount(NetworkBuffers networkBuffers, @Nullable BufferAccount parent, int streamId, Runnable onEvicted) {
+    this.networkBuffers = networkBuffers;
     this.connection = parent == null ? this : parent;
     this.calls = parent == null ? ConcurrentHashMap.newKeySet() : parent.calls;
-    this.order = order;
+    this.streamId = streamId;
     this.onEvicted = onEvicted;
   }
 
@@ -66,7 +66,7 @@ public final class BufferAccount extends CountingAllocator {
    *     must not block
    */
   public BufferAccount openCall(int streamId, Runnable onEvicted) {
-    BufferAccount call = new BufferAccount(all, this, streamId, onEvicted);
+    BufferAccount call = new BufferAccount(networkBuffers, this, streamId, onEvicted);
     calls.add(call);
     return call;
   }
@@ -102,12 +102,12 @@ public final class BufferAccount extends CountingAllocator {
    * that needs them immediately.
    */
   public boolean holdsScarceBuffers() {
-    return !peer && bytes > 0 && all.isHalfFull();
+    return !peer && bytes > 0 && networkBuffers.isHalfFull();
   }
 
   /** Restarts the stall timer, as freeing a buffer does. */
   public void onProgress() {
-    movedNanos = all.nowNanos();
+    lastProgressNanos = networkBuffers.nowNanos();
   }
 
   /**
@@ -120,7 +120,7 @@ public final class BufferAccount extends CountingAllocator {
 
   /** Returns how long the account has held buffers without progress. */
   long stalledNanos() {
-    return bytes == 0 ? 0 : Math.max(unreadNanos, all.nowNanos() - movedNanos);
+    return bytes == 0 ? 0 : Math.max(unreadNanos, networkBuffers.nowNanos() - lastProgressNanos);
   }
 
   /**
@@ -128,20 +128,20 @@ public final class BufferAccount extends CountingAllocator {
    * call itself is evicted.
    */
   public boolean admit() {
-    if (isLarge() && !all.makeRoom() && !peer) {
+    if (isLarge() && !networkBuffers.makeRoom() && !peer) {
       evict();
     }
     return !evicted;
   }
 
-  /** Counts the buffers that are about to be allocated, until {@link #settle}. */
+  /** Counts the buffers that are about to be allocated, until {@link #releaseReservation}. */
   public synchronized void reserve(long amount) {
     reservedBytes += amount;
     add(amount);
   }
 
   /** Releases the unallocated part of the reservation. */
-  public synchronized void settle() {
+  public synchronized void releaseReservation() {
     if (reservedBytes > 0) {
       add(-reservedBytes);
       reservedBytes = 0;
@@ -164,7 +164,7 @@ public final class BufferAccount extends CountingAllocator {
       onProgress();
     }
     bytes += amount;
-    all.total.add(amount);
+    networkBuffers.total.add(amount);
   }
 
   @Override
@@ -175,9 +175,9 @@ public final class BufferAccount extends CountingAllocator {
       add(amount - covered);
     }
     connection.uncheckedBytes += (int) amount;
-    if (connection.uncheckedBytes >= CHECK_BYTES) {
+    if (connection.uncheckedBytes >= CHECK_INTERVAL_BYTES) {
       connection.uncheckedBytes = 0;
-      var _ = all.makeRoom();
+      var _ = networkBuffers.makeRoom();
     }
   }
 

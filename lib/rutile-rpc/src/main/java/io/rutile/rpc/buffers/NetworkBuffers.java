@@ -54,7 +54,7 @@ public final class NetworkBuffers {
       Comparator.comparingLong(Holder::stalledNanos)
           .thenComparingLong(Holder::connectionBytes)
           .thenComparing(Holder::large)
-          .thenComparingInt(holder -> holder.account().order)
+          .thenComparingInt(holder -> holder.account().streamId)
           .reversed();
 
   final LongAdder total = new LongAdder();
@@ -123,7 +123,7 @@ public final class NetworkBuffers {
     List<Holder> holders = new ArrayList<>();
     long freedBytes = 0;
     for (BufferAccount connection : connections.keySet()) {
-      freedBytes += collect(connection, holders);
+      freedBytes += collectCandidates(connection, holders);
     }
     // Read the total last, so that buffers freed meanwhile do not cause unnecessary evictions.
     long remaining = total.sum() - freedBytes;
@@ -153,13 +153,13 @@ public final class NetworkBuffers {
    * Adds a connection's eviction candidates to the list. Returns the bytes held by its already
    * evicted accounts, which are about to be freed.
    */
-  private static long collect(BufferAccount connection, List<Holder> holders) {
+  private static long collectCandidates(BufferAccount connection, List<Holder> holders) {
     List<BufferAccount> accounts = new ArrayList<>(connection.calls);
     accounts.add(connection);
     long connectionBytes = accounts.stream().mapToLong(BufferAccount::bytes).sum();
     long freedBytes = 0;
     for (BufferAccount account : accounts) {
-      boolean call = account.order > 0;
+      boolean call = account.streamId > 0;
       long idle = account.stalledNanos();
       boolean stalled = idle >= (call && account.isLarge() ? STALL_NANOS : LONG_STALL_NANOS);
       if (account.isEvicted() || connection.isEvicted()) {

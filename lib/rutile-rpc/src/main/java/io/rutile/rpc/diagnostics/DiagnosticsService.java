@@ -26,30 +26,30 @@ import java.util.regex.PatternSyntaxException;
  */
 public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private static final long READY_POLL_NANOS = 5_000_000L;
-  private static final int BATCH = 1024;
-  private static final int BATCH_BYTES = 256 << 10;
-  private static final int SEARCHES_MAX = 16;
-  private static final int REQUEST_BYTES_MAX = 16 << 10;
+  private static final int MAX_BATCH_MESSAGES = 1024;
+  private static final int MAX_BATCH_BYTES = 256 << 10;
+  private static final int MAX_SEARCHES = 16;
+  private static final int MAX_REQUEST_BYTES = 16 << 10;
 
   private final Supplier<Optional<Path>> logFile;
   private final MachineInfo machine;
-  private final Executor blocking;
-  private final Semaphore searches = new Semaphore(SEARCHES_MAX);
+  private final Executor blockingExecutor;
+  private final Semaphore searches = new Semaphore(MAX_SEARCHES);
 
   /**
    * @param logFile supplies the current log file
    * @param dataDir a directory on the disk whose usage is reported
-   * @param blocking the executor for file reads
+   * @param blockingExecutor the executor for file reads
    */
-  public DiagnosticsService(Supplier<Optional<Path>> logFile, Path dataDir, Executor blocking) {
+  public DiagnosticsService(Supplier<Optional<Path>> logFile, Path dataDir, Executor blockingExecutor) {
     this.logFile = logFile;
-    this.blocking = blocking;
+    this.blockingExecutor = blockingExecutor;
     this.machine = new MachineInfo(Path.of("/proc"), dataDir);
   }
 
   @Override
   public void serverInfo(ServerInfoRequest request, StreamObserver<ServerInfoResponse> out) {
-    blocking.execute(() -> {
+    blockingExecutor.execute(() -> {
       out.onNext(machine.of(request.getTp()));
       out.onCompleted();
     });
@@ -58,7 +58,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   @Override
   public void searchLog(SearchLogRequest request, StreamObserver<SearchLogResponse> observer) {
     if (request.getSerializedSize()
-        > REQUEST_BYTES_MAX) { // The limit is low because a compiled pattern takes far more memory
+        > MAX_REQUEST_BYTES) { // The limit is low because a compiled pattern takes far more memory
       // than its text.
       observer.onError(
           Status.INVALID_ARGUMENT
@@ -75,7 +75,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     }
     ResponseBatcher responses =
         new ResponseBatcher((ServerCallStreamObserver<SearchLogResponse>) observer);
-    blocking.execute(() -> {
+    blockingExecutor.execute(() -> {
       try {
         search(request, observer, responses);
       } finally {
@@ -91,9 +91,9 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     Optional<Path> file = logFile.get();
     try {
       LogSearch search = new LogSearch(request);
-      boolean wanted = file.isPresent() && request.getTarget() == SearchLogRequest.Target.Normal;
-      for (Path one : wanted ? LogSearch.files(file.orElseThrow()) : List.<Path>of()) {
-        if (!search.run(one, responses::add)) {
+      boolean searchable = file.isPresent() && request.getTarget() == SearchLogRequest.Target.Normal;
+      for (Path path : searchable ? LogSearch.files(file.orElseThrow()) : List.<Path>of()) {
+        if (!search.run(path, responses::add)) {
           return;
         }
       }
@@ -109,7 +109,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   /** Sends log messages in batches, no faster than the client reads them. */
   private static final class ResponseBatcher {
     private final ServerCallStreamObserver<SearchLogResponse> out;
-    private final List<LogMessage> batch = new ArrayList<>(BATCH);
+    private final List<LogMessage> batch = new ArrayList<>(MAX_BATCH_MESSAGES);
     private long batchBytes;
 
     private ResponseBatcher(ServerCallStreamObserver<SearchLogResponse> out) {
@@ -121,7 +121,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     private boolean add(LogMessage message) {
       batch.add(message);
       batchBytes += message.getSerializedSize();
-      return (batch.size() < BATCH && batchBytes < BATCH_BYTES) || send();
+      return (batch.size() < MAX_BATCH_MESSAGES && batchBytes < MAX_BATCH_BYTES) || send();
     }
 
     private boolean send() {

@@ -53,10 +53,10 @@ public final class LogPage implements HttpHandler {
                     404, "this process does not log to a file: set log.file.filename"));
     LogSearch search = new LogSearch(search(request));
     Deque<LogMessage> newest = new ArrayDeque<>();
-    for (Path one : LogSearch.files(file)) {
-      if (search.mayMatch(one)) {
+    for (Path path : LogSearch.files(file)) {
+      if (search.mayMatch(path)) {
         search.run(
-            one,
+            path,
             line -> {
               newest.add(line);
               if (newest.size() > MAX_LINES) {

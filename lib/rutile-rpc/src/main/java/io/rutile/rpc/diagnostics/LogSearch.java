@@ -70,12 +70,12 @@ final class LogSearch {
   }
 
   /**
-   * Passes the matching lines of a file to {@code into}, in order.
+   * Passes the matching lines of a file to {@code consumer}, in order.
    *
-   * @param into returns false to stop the search
+   * @param consumer returns false to stop the search
    * @return false if it was stopped
    */
-  boolean run(Path file, Predicate<LogMessage> into) throws IOException {
+  boolean run(Path file, Predicate<LogMessage> consumer) throws IOException {
     LogLine last = new LogLine(0, LogLevel.UNKNOWN, "");
     try (BufferedReader lines =
         new BufferedReader(
@@ -87,7 +87,7 @@ final class LogSearch {
         if (current.millis() > to) {
           return true;
         }
-        if (matches(current) && !into.test(message(current))) {
+        if (matches(current) && !consumer.test(message(current))) {
           return false;
         }
       }

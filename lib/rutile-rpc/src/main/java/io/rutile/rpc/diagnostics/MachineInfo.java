@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 final class MachineInfo {
   /** The directories under {@code /proc/sys} whose settings are reported. */
-  private static final List<String> KERNEL = List.of("kernel", "vm", "net", "fs");
+  private static final List<String> SYSCTL_DIRECTORIES = List.of("kernel", "vm", "net", "fs");
 
   private static final int MAX_SETTING_BYTES = 4096;
 
@@ -41,13 +41,13 @@ final class MachineInfo {
   ServerInfoResponse of(ServerInfoType type) {
     ServerInfoResponse.Builder response = ServerInfoResponse.newBuilder();
     switch (type) {
-      case HardwareInfo -> hardware(response);
-      case SystemInfo -> system(response);
-      case LoadInfo -> load(response);
+      case HardwareInfo -> addHardwareInfo(response);
+      case SystemInfo -> addSystemInfo(response);
+      case LoadInfo -> addLoadInfo(response);
       case All -> {
-        hardware(response);
-        system(response);
-        load(response);
+        addHardwareInfo(response);
+        addSystemInfo(response);
+        addLoadInfo(response);
       }
       case UNRECOGNIZED -> {}
     }
@@ -66,7 +66,7 @@ final class MachineInfo {
     response.addItems(item);
   }
 
-  private void hardware(ServerInfoResponse.Builder response) {
+  private void addHardwareInfo(ServerInfoResponse.Builder response) {
     Map<String, Object> cpu = new LinkedHashMap<>();
     cpu.put("cpu-arch", System.getProperty("os.arch"));
     cpu.put("cpu-logical-cores", Runtime.getRuntime().availableProcessors());
@@ -85,40 +85,40 @@ final class MachineInfo {
       values.put("total", total);
       values.put("free", free);
       values.put("used", total - free);
-      values.put("free-percent", share(free, total));
-      values.put("used-percent", share(total - free, total));
+      values.put("free-percent", formatRatio(free, total));
+      values.put("used-percent", formatRatio(total - free, total));
       add(response, "disk", disk.name(), values);
     } catch (IOException e) {
       add(response, "disk", "disk", Map.of("path", dataDir, "error", e.toString()));
     }
   }
 
-  private static String share(long part, long whole) {
+  private static String formatRatio(long part, long whole) {
     return String.format(Locale.ROOT, "%.2f", whole == 0 ? 0.0 : (double) part / whole);
   }
 
-  private void system(ServerInfoResponse.Builder response) {
+  private void addSystemInfo(ServerInfoResponse.Builder response) {
     Map<String, String> settings = new TreeMap<>();
     Path root = proc.resolve("sys");
-    for (String part : KERNEL) {
-      if (!Files.isDirectory(root.resolve(part))) {
+    for (String directory : SYSCTL_DIRECTORIES) {
+      if (!Files.isDirectory(root.resolve(directory))) {
         continue;
       }
-      try (Stream<Path> files = Files.walk(root.resolve(part))) {
+      try (Stream<Path> files = Files.walk(root.resolve(directory))) {
         files
             .filter(Files::isRegularFile)
             .filter(Files::isReadable)
             .forEach(file ->
-                setting(settings, root.relativize(file).toString().replace('/', '.'), file));
+                readSetting(settings, root.relativize(file).toString().replace('/', '.'), file));
       } catch (IOException | java.io.UncheckedIOException e) {
-        settings.put(part, e.toString());
+        settings.put(directory, e.toString());
       }
     }
     add(response, "system", "sysctl", settings);
   }
 
   /** Some settings are unreadable despite their file mode. */
-  private static void setting(Map<String, String> settings, String name, Path file) {
+  private static void readSetting(Map<String, String> settings, String name, Path file) {
     try {
       byte[] value = Files.readAllBytes(file);
       if (value.length <= MAX_SETTING_BYTES) {
@@ -129,8 +129,8 @@ final class MachineInfo {
     }
   }
 
-  private void load(ServerInfoResponse.Builder response) {
-    String[] averages = text("loadavg").split(" ");
+  private void addLoadInfo(ServerInfoResponse.Builder response) {
+    String[] averages = readProcFile("loadavg").split(" ");
     if (averages.length >= 3) {
       Map<String, Object> cpu = new LinkedHashMap<>();
       cpu.put("load1", averages[0]);
@@ -146,21 +146,21 @@ final class MachineInfo {
   }
 
   private static Map<String, Object> usage(Map<String, Long> memory, String total, String free) {
-    long all = memory.getOrDefault(total, 0L);
-    long left = memory.getOrDefault(free, 0L);
+    long totalBytes = memory.getOrDefault(total, 0L);
+    long freeBytes = memory.getOrDefault(free, 0L);
     Map<String, Object> values = new LinkedHashMap<>();
-    values.put("total", all);
-    values.put("used", all - left);
-    values.put("free", left);
-    values.put("used-percent", share(all - left, all));
-    values.put("free-percent", share(left, all));
+    values.put("total", totalBytes);
+    values.put("used", totalBytes - freeBytes);
+    values.put("free", freeBytes);
+    values.put("used-percent", formatRatio(totalBytes - freeBytes, totalBytes));
+    values.put("free-percent", formatRatio(freeBytes, totalBytes));
     return values;
   }
 
   /** The fields of {@code /proc/meminfo}, in bytes. */
   private Map<String, Long> memory() {
     Map<String, Long> values = new TreeMap<>();
-    for (String line : text("meminfo").split("\n")) {
+    for (String line : readProcFile("meminfo").split("\n")) {
       String[] words = line.split("\\s+");
       if (words.length >= 3 && words[2].equals("kB")) {
         values.put(words[0].replace(":", ""), Long.parseLong(words[1]) * 1024);
@@ -169,7 +169,7 @@ final class MachineInfo {
     return values;
   }
 
-  private String text(String file) {
+  private String readProcFile(String file) {
     try {
       return Files.readString(proc.resolve(file));
     } catch (IOException e) {

@@ -6,7 +6,7 @@ import io.rutile.base.memory.MemoryQuota;
  * Reserves memory for a request body before its handler parses it, and refuses the request when
  * there is none. Thread-safe.
  */
-public final class BodyQuota implements Router.Around {
+public final class BodyQuota implements Router.Middleware {
   /** JSON parsed into maps and lists takes about this many times its text. */
   private static final int PARSED_SIZE_FACTOR = 16;
 

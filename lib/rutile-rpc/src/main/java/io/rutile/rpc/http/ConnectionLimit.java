@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConnectionLimit {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
-  private static final int SAMPLE = 32;
+  private static final int SAMPLE_SIZE = 32;
   private static final int MIN_CONNECTIONS = 16;
 
   /** A connection that has sent nothing yet counts as idle for this much longer. */
@@ -91,14 +91,14 @@ public final class ConnectionLimit {
   }
 
   private synchronized @Nullable Connection add(Connection connection) {
-    Connection idlest = null;
+    Connection victim = null;
     if (open.size() >= max) {
-      idlest = chooseVictim();
-      remove(idlest);
+      victim = chooseVictim();
+      remove(victim);
     }
     connection.index = open.size();
     open.add(connection);
-    return idlest;
+    return victim;
   }
 
   /**
@@ -108,15 +108,15 @@ public final class ConnectionLimit {
    */
   private Connection chooseVictim() {
     List<Connection> withCalls = new ArrayList<>();
-    List<Connection> without = new ArrayList<>();
-    for (int i = 0; i < Math.min(SAMPLE, open.size()); i++) {
+    List<Connection> withoutCalls = new ArrayList<>();
+    for (int i = 0; i < Math.min(SAMPLE_SIZE, open.size()); i++) {
       // Sample randomly, because the connections that predate a leak are adjacent in the list.
-      Connection sampled = open.get(open.size() <= SAMPLE ? i : random.nextInt(open.size()));
-      (sampled.hasCalls.getAsBoolean() ? withCalls : without).add(sampled);
+      Connection sampled = open.get(open.size() <= SAMPLE_SIZE ? i : random.nextInt(open.size()));
+      (sampled.hasCalls.getAsBoolean() ? withCalls : withoutCalls).add(sampled);
     }
     return Collections.min(
-        withCalls.size() > without.size() ? withCalls : without,
-        (one, other) -> Long.signum(one.readNanos - other.readNanos));
+        withCalls.size() > withoutCalls.size() ? withCalls : withoutCalls,
+        (a, b) -> Long.signum(a.lastReadNanos - b.lastReadNanos));
   }
 
   private synchronized void remove(Connection connection) {
@@ -131,7 +131,7 @@ public final class ConnectionLimit {
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final BooleanSupplier hasCalls;
-    private volatile long readNanos = clock.monotonicNanos() - SILENT_NANOS;
+    private volatile long lastReadNanos = clock.monotonicNanos() - SILENT_NANOS;
 
     /** Its index in {@link #open}; negative once removed. */
     private int index;
@@ -143,7 +143,7 @@ public final class ConnectionLimit {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object bytes) {
-      readNanos = clock.monotonicNanos();
+      lastReadNanos = clock.monotonicNanos();
       ctx.fireChannelRead(bytes);
     }
   }

@@ -14,7 +14,7 @@ import java.util.zip.GZIPOutputStream;
  * Stateless.
  */
 final class GzipResponses {
-  private static final int FROM_BYTES = 1024;
+  private static final int MIN_COMPRESSED_BYTES = 1024;
 
   /** An element of {@code Accept-Encoding}; a weight of zero refuses the coding. */
   private static final Pattern CODING =
@@ -35,7 +35,7 @@ final class GzipResponses {
       return HttpResponse.streamed(response.status(), response.headers(), gzip(writer))
           .withHeader("content-encoding", "gzip");
     }
-    if (response.body().length < FROM_BYTES) {
+    if (response.body().length < MIN_COMPRESSED_BYTES) {
       return response;
     }
     return new HttpResponse(response.status(), response.headers(), gzip(response.body()))
@@ -43,17 +43,17 @@ final class GzipResponses {
   }
 
   private static boolean acceptsGzip(String accepted) {
-    boolean any = false;
+    boolean acceptable = false;
     for (String element : accepted.split(",", -1)) {
       Matcher coding = CODING.matcher(element);
       if (coding.matches()) {
-        any = coding.group("refused") == null;
+        acceptable = coding.group("refused") == null;
         if (coding.group("gzip") != null) {
           break;
         }
       }
     }
-    return any;
+    return acceptable;
   }
 
   private static HttpResponse.BodyWriter gzip(HttpResponse.BodyWriter writer) {

@@ -13,9 +13,9 @@ import io.rutile.base.memory.MemoryQuota;
  * @param responses the quota for responses, which are charged until they are written to the socket
  */
 record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
-  static final int FREE_RESPONSE_BYTES = 16 << 10;
+  static final int MAX_UNCHARGED_RESPONSE_BYTES = 16 << 10;
 
-  static final HttpResponse RESPONSE_REFUSED =
+  static final HttpResponse RESPONSE_QUOTA_EXCEEDED =
       HttpResponse.text(
           503, "the request was executed, but too many large responses are in flight; retry later");
 
@@ -30,6 +30,6 @@ record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
    */
   long chargeFor(HttpResponse response) {
     int length = response.body().length;
-    return length <= FREE_RESPONSE_BYTES ? 0 : Math.min(length, responses.limitBytes() / 2);
+    return length <= MAX_UNCHARGED_RESPONSE_BYTES ? 0 : Math.min(length, responses.limitBytes() / 2);
   }
 }

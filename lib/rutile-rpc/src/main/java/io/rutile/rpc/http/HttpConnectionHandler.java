@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject> {
   /** The time allowed to receive a request, and to send each megabyte of a response. */
-  private static final long TRANSFER_SECONDS = 60;
+  private static final long TRANSFER_TIMEOUT_SECONDS = 60;
 
-  private static final int PIPELINED_MAX = 128;
+  private static final int MAX_PIPELINED_REQUESTS = 128;
 
   /** The bytes charged to the quota for the parsed headers of a pipelined request. */
   private static final long PIPELINED_BYTES = 32 << 10;
@@ -48,13 +48,13 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   private final Executor executor;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
-  private boolean answeringHead;
+  private boolean isHeadRequest;
 
   /**
    * The request that is being received. Null between requests, and while the body of a rejected one
    * is discarded.
    */
-  private @Nullable Exchange arriving;
+  private @Nullable Exchange receiving;
 
   HttpConnectionHandler(
       Router router, HttpGuard guard, Executor executor, HttpBuffers buffers, int maxBodyBytes) {
@@ -73,62 +73,62 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     if (message instanceof io.netty.handler.codec.http.HttpRequest head) {
       begin(ctx, head);
     }
-    Exchange exchange = arriving;
+    Exchange exchange = receiving;
     if (exchange == null) {
       return;
     }
     if (!message.decoderResult().isSuccess()) {
       exchange.keepAlive = false;
-      refuse(ctx, exchange, 400, "not a valid HTTP request");
+      reject(ctx, exchange, 400, "not a valid HTTP request");
     } else if (message instanceof HttpContent content) {
       append(ctx, exchange, content);
     } else if (HttpUtil.getContentLength(exchange.head, 0L) > maxBodyBytes) {
       exchange.keepAlive &= !HttpUtil.is100ContinueExpected(exchange.head);
-      refuseOversized(ctx, exchange);
+      rejectOversized(ctx, exchange);
     } else if (HttpUtil.is100ContinueExpected(exchange.head)) {
       ctx.writeAndFlush(
           new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
   }
 
-  boolean isAnsweringHead() {
-    return answeringHead;
+  boolean isServingHeadRequest() {
+    return isHeadRequest;
   }
 
   private void begin(ChannelHandlerContext ctx, io.netty.handler.codec.http.HttpRequest head) {
     RequestBody body = new RequestBody(buffers.requests());
-    if (busy && (waiting.size() >= PIPELINED_MAX || !body.tryCharge(PIPELINED_BYTES))) {
+    if (busy && (waiting.size() >= MAX_PIPELINED_REQUESTS || !body.tryCharge(PIPELINED_BYTES))) {
       ctx.close();
     } else {
-      arriving = new Exchange(head, body, closeAfter(ctx, TRANSFER_SECONDS));
+      receiving = new Exchange(head, body, closeAfter(ctx, TRANSFER_TIMEOUT_SECONDS));
     }
   }
 
   private void append(ChannelHandlerContext ctx, Exchange exchange, HttpContent chunk) {
     if (exchange.body.size() + chunk.content().readableBytes() > maxBodyBytes) {
-      refuseOversized(ctx, exchange);
+      rejectOversized(ctx, exchange);
     } else if (!exchange.body.tryAppend(chunk.content())) {
-      refuse(ctx, exchange, 503, "too many large requests in flight; retry later");
+      reject(ctx, exchange, 503, "too many large requests in flight; retry later");
     } else if (chunk instanceof LastHttpContent) {
       enqueue(ctx, exchange);
     }
   }
 
-  private void refuseOversized(ChannelHandlerContext ctx, Exchange exchange) {
-    refuse(ctx, exchange, 413, "request body exceeds the limit of " + maxBodyBytes + " bytes");
+  private void rejectOversized(ChannelHandlerContext ctx, Exchange exchange) {
+    reject(ctx, exchange, 413, "request body exceeds the limit of " + maxBodyBytes + " bytes");
   }
 
-  private void refuse(ChannelHandlerContext ctx, Exchange exchange, int status, String reason) {
-    exchange.refusal = HttpResponse.text(status, reason);
+  private void reject(ChannelHandlerContext ctx, Exchange exchange, int status, String reason) {
+    exchange.errorResponse = HttpResponse.text(status, reason);
     enqueue(ctx, exchange);
   }
 
   private void enqueue(ChannelHandlerContext ctx, Exchange exchange) {
-    arriving = null;
+    receiving = null;
     exchange.deadline.cancel(false);
     waiting.add(exchange);
     ctx.channel().config().setAutoRead(false);
-    next(ctx);
+    serveNext(ctx);
   }
 
   private static Future<?> closeAfter(ChannelHandlerContext ctx, long seconds) {
@@ -138,10 +138,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    if (arriving != null) {
-      arriving.deadline.cancel(false);
-      arriving.body.release();
-      arriving = null;
+    if (receiving != null) {
+      receiving.deadline.cancel(false);
+      receiving.body.release();
+      receiving = null;
     }
     waiting.forEach(exchange -> exchange.body.release());
     waiting.clear();
@@ -162,7 +162,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     ctx.close();
   }
 
-  private void next(ChannelHandlerContext ctx) {
+  private void serveNext(ChannelHandlerContext ctx) {
     if (busy) {
       return;
     }
@@ -172,15 +172,15 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
       return;
     }
     busy = true;
-    answeringHead = exchange.head.method().equals(HttpMethod.HEAD);
+    isHeadRequest = exchange.head.method().equals(HttpMethod.HEAD);
     executor.execute(() -> {
       HttpResponse response =
-          exchange.refusal == null ? handleOrStream(ctx, exchange) : exchange.refusal;
+          exchange.errorResponse == null ? handleOrStream(ctx, exchange) : exchange.errorResponse;
       long bytes = response == null ? 0 : buffers.chargeFor(response);
       if (bytes == 0 || buffers.responses().tryAcquire(bytes)) {
         ctx.executor().execute(() -> finish(ctx, exchange, response, bytes));
       } else {
-        ctx.executor().execute(() -> finish(ctx, exchange, HttpBuffers.RESPONSE_REFUSED, 0));
+        ctx.executor().execute(() -> finish(ctx, exchange, HttpBuffers.RESPONSE_QUOTA_EXCEEDED, 0));
       }
     });
   }
@@ -196,14 +196,14 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     ChannelFuture written =
         response == null
             ? ctx.newSucceededFuture()
-            : respond(ctx, response, keepAlive, answeringHead);
-    Future<?> deadline = closeAfter(ctx, TRANSFER_SECONDS * (1 + (chargedBytes >> 20)));
+            : respond(ctx, response, keepAlive, isHeadRequest);
+    Future<?> deadline = closeAfter(ctx, TRANSFER_TIMEOUT_SECONDS * (1 + (chargedBytes >> 20)));
     written.addListener(_ -> {
       deadline.cancel(false);
       buffers.responses().release(chargedBytes);
       if (keepAlive && written.isSuccess()) {
         busy = false;
-        next(ctx);
+        serveNext(ctx);
       } else {
         ctx.close();
       }
@@ -229,8 +229,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   }
 
   private HttpResponse dispatch(HttpRequest request) {
-    HttpResponse refusal = guard.refusal(router, request);
-    return refusal == null ? GzipResponses.encode(request, router.handle(request)) : refusal;
+    HttpResponse errorResponse = guard.check(router, request);
+    return errorResponse == null ? GzipResponses.encode(request, router.handle(request)) : errorResponse;
   }
 
   private static ChannelFuture respond(
@@ -254,7 +254,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
         .headers()
         .forEach(entry -> headers.put(entry.getKey().toLowerCase(Locale.ROOT), entry.getValue()));
     headers.put(HttpRequest.TARGET, target);
-    guard.identify(headers);
+    guard.appendToCallerChain(headers);
     return new HttpRequest(
         message.method().name(), url.path(), Map.of(), url.parameters(), headers, body);
   }
@@ -265,7 +265,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     final RequestBody body;
     final Future<?> deadline;
     boolean keepAlive;
-    @Nullable HttpResponse refusal;
+    @Nullable HttpResponse errorResponse;
 
     Exchange(io.netty.handler.codec.http.HttpRequest head, RequestBody body, Future<?> deadline) {
       this.head = head;

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which requests of one connection reach the router.
  *
- * @param admitted whether the client's certificate passes {@code cert-allowed-cn}
+ * @param certificateAllowed whether the client's certificate passes {@code cert-allowed-cn}
  * @param name the name in that certificate; null without TLS
  * @param access null if the server has no access control
  */
-record HttpGuard(boolean admitted, @Nullable String name, @Nullable AccessControl access) {
-  private static final HttpResponse REFUSED =
+record HttpGuard(boolean certificateAllowed, @Nullable String name, @Nullable AccessControl access) {
+  private static final HttpResponse CERTIFICATE_NOT_ALLOWED =
       HttpResponse.text(403, "the client certificate is not allowed by this server");
 
   static HttpGuard of(
@@ -25,12 +25,12 @@ record HttpGuard(boolean admitted, @Nullable String name, @Nullable AccessContro
     if (tls == null) {
       return new HttpGuard(true, null, null);
     }
-    boolean admitted = session != null && PeerNames.admitted(session, tls.files().allowedNames());
-    return new HttpGuard(admitted, PeerNames.name(session), access);
+    boolean certificateAllowed = session != null && PeerNames.isAllowed(session, tls.files().allowedNames());
+    return new HttpGuard(certificateAllowed, PeerNames.name(session), access);
   }
 
   /** Appends this client to the {@link CallerChain}. Without TLS there is no chain. */
-  void identify(Map<String, String> headers) {
+  void appendToCallerChain(Map<String, String> headers) {
     String forwarded = headers.remove(CallerChain.HEADER);
     if (name != null) {
       headers.put(CallerChain.HEADER, CallerChain.append(forwarded, name));
@@ -38,9 +38,9 @@ record HttpGuard(boolean admitted, @Nullable String name, @Nullable AccessContro
   }
 
   /** Returns the error response for a request that may not be served, or else null. */
-  @Nullable HttpResponse refusal(Router router, HttpRequest request) {
-    if (!admitted && !router.isOpen(request)) {
-      return REFUSED;
+  @Nullable HttpResponse check(Router router, HttpRequest request) {
+    if (!certificateAllowed && !router.isOpen(request)) {
+      return CERTIFICATE_NOT_ALLOWED;
     }
     String chain = request.header(CallerChain.HEADER);
     if (access == null || chain == null) {

@@ -59,7 +59,7 @@ public final class HttpPipeline {
         new HttpResponseEncoder() {
           @Override
           protected boolean isContentAlwaysEmpty(io.netty.handler.codec.http.HttpResponse head) {
-            return requests.isAnsweringHead() || super.isContentAlwaysEmpty(head);
+            return requests.isServingHeadRequest() || super.isContentAlwaysEmpty(head);
           }
         };
     return List.of(

@@ -47,9 +47,9 @@ public record HttpRequest(
     return values == null || values.isEmpty() ? null : values.getFirst();
   }
 
-  public String queryParameter(String name, String otherwise) {
+  public String queryParameter(String name, String defaultValue) {
     String value = queryParameter(name);
-    return value == null ? otherwise : value;
+    return value == null ? defaultValue : value;
   }
 
   /** The first value of a query parameter as bytes; empty if there is none. */
@@ -77,9 +77,9 @@ public record HttpRequest(
   }
 
   /** An integer query parameter. Any other non-empty value fails with status 400. */
-  public long longQueryParameter(String name, long otherwise) {
+  public long longQueryParameter(String name, long defaultValue) {
     String value = queryParameter(name);
-    return value == null || value.isEmpty() ? otherwise : parseLong(name, value);
+    return value == null || value.isEmpty() ? defaultValue : parseLong(name, value);
   }
 
   public @Nullable String header(String lowerCaseName) {

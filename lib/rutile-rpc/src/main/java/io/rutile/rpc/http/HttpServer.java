@@ -33,12 +33,12 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int HEAP_BYTES_PER_CONNECTION = 4 << 20;
 
-  private final Channel listening;
+  private final Channel serverChannel;
   private final ChannelGroup connections;
   private final ExecutorService handlers;
 
-  private HttpServer(Channel listening, ChannelGroup connections, ExecutorService handlers) {
-    this.listening = listening;
+  private HttpServer(Channel serverChannel, ChannelGroup connections, ExecutorService handlers) {
+    this.serverChannel = serverChannel;
     this.connections = connections;
     this.handlers = handlers;
   }
@@ -73,7 +73,7 @@ public final class HttpServer implements AutoCloseable {
             .channel(loops.serverChannelType())
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childHandler(new Connections(pipeline, tls, connections));
+            .childHandler(new ConnectionInitializer(pipeline, tls, connections));
     var bound = bootstrap.bind(host, port).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       handlers.shutdown();
@@ -85,43 +85,43 @@ public final class HttpServer implements AutoCloseable {
   }
 
   public int port() {
-    return ((InetSocketAddress) listening.localAddress()).getPort();
+    return ((InetSocketAddress) serverChannel.localAddress()).getPort();
   }
 
   /** Stops listening and closes all connections. */
   @Override
   public void close() {
-    listening.close().awaitUninterruptibly();
+    serverChannel.close().awaitUninterruptibly();
     connections.close().awaitUninterruptibly();
     handlers.shutdownNow();
   }
 
-  private static final class Connections extends ChannelInitializer<Channel> {
+  private static final class ConnectionInitializer extends ChannelInitializer<Channel> {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
-    private final ChannelGroup all;
+    private final ChannelGroup connections;
     private final ConnectionLimit limit =
         new ConnectionLimit(
             Math.min(
                 ConnectionLimit.shareOfOpenFiles(64),
                 ConnectionLimit.shareOfHeap(HEAP_BYTES_PER_CONNECTION)));
 
-    Connections(HttpPipeline http, @Nullable TlsIdentity tls, ChannelGroup all) {
+    ConnectionInitializer(HttpPipeline http, @Nullable TlsIdentity tls, ChannelGroup connections) {
       this.http = http;
       this.tls = tls;
-      this.all = all;
+      this.connections = connections;
     }
 
     @Override
     protected void initChannel(Channel channel) {
-      all.add(channel);
+      connections.add(channel);
       limit.admit(channel, () -> false);
       var _ = NetworkBuffers.PROCESS.open(channel);
       if (tls == null) {
         channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
         return;
       }
-      channel.pipeline().addLast(new SslHandler(tls.pagesContext().newEngine(channel.alloc())));
+      channel.pipeline().addLast(new SslHandler(tls.httpServerContext().newEngine(channel.alloc())));
       channel.pipeline().addLast(new AfterHandshake(http));
     }
   }

@@ -16,9 +16,9 @@ public final class JsonErrors {
             .findFirst()
             .orElse("")
             .replaceFirst("(?: \\(start marker at | \\(for \\w+ starting at |: enable `).*", "");
-    TokenStreamLocation at = e.getLocation();
-    return at == null || at.getLineNr() < 1
+    TokenStreamLocation location = e.getLocation();
+    return location == null || location.getLineNr() < 1
         ? problem
-        : "line " + at.getLineNr() + ", column " + at.getColumnNr() + ": " + problem;
+        : "line " + location.getLineNr() + ", column " + location.getColumnNr() + ": " + problem;
   }
 }

@@ -6,7 +6,7 @@ import io.rutile.base.memory.MemoryQuota;
 
 /** Collects the body of one request against a quota. Used by one thread at a time. */
 final class RequestBody {
-  private static final int FREE_BYTES = 4 << 10;
+  private static final int MAX_UNCHARGED_BYTES = 4 << 10;
 
   private final MemoryQuota quota;
   private ByteString content = ByteString.EMPTY;
@@ -26,7 +26,7 @@ final class RequestBody {
    */
   boolean tryAppend(ByteBuf chunk) {
     int length = chunk.readableBytes();
-    if (size() + length > FREE_BYTES && !tryCharge(length)) {
+    if (size() + length > MAX_UNCHARGED_BYTES && !tryCharge(length)) {
       return false;
     }
     content = content.concat(ByteString.copyFrom(chunk.nioBuffer()));

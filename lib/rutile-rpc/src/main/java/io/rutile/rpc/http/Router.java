@@ -26,11 +26,11 @@ public final class Router {
   private final Node root = new Node();
   private final Set<String> openPaths = new HashSet<>();
   private final Map<Node, Right> readRights = new HashMap<>();
-  private final Around around;
+  private final Middleware middleware;
 
   /** Wraps every handler, for example to time it. */
   @FunctionalInterface
-  public interface Around {
+  public interface Middleware {
     HttpHandler wrap(String method, String path, HttpHandler handler);
   }
 
@@ -38,8 +38,8 @@ public final class Router {
     this((method, path, handler) -> handler);
   }
 
-  public Router(Around around) {
-    this.around = around;
+  public Router(Middleware middleware) {
+    this.middleware = middleware;
   }
 
   public Router get(String path, HttpHandler handler) {
@@ -64,7 +64,7 @@ public final class Router {
    */
   public Router allow(Right right, String... paths) {
     for (String path : paths) {
-      Node node = find(root, parts(path), 0, new ArrayList<>());
+      Node node = find(root, segments(path), 0, new ArrayList<>());
       if (node == null) {
         throw new IllegalArgumentException("no route for " + path);
       }
@@ -75,7 +75,7 @@ public final class Router {
 
   Right rightOf(HttpRequest request) {
     boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
-    Node node = reads ? find(root, parts(request.path()), 0, new ArrayList<>()) : null;
+    Node node = reads ? find(root, segments(request.path()), 0, new ArrayList<>()) : null;
     return readRights.getOrDefault(node, Right.ADMIN);
   }
 
@@ -97,18 +97,18 @@ public final class Router {
   public Router route(String method, String path, HttpHandler handler) {
     Node node = root;
     List<String> names = new ArrayList<>();
-    for (String part : parts(path)) {
-      boolean named = part.startsWith("{") && part.endsWith("}");
-      if (!named) {
-        node = node.fixed.computeIfAbsent(part, ignored -> new Node());
+    for (String segment : segments(path)) {
+      boolean isParameter = segment.startsWith("{") && segment.endsWith("}");
+      if (!isParameter) {
+        node = node.literal.computeIfAbsent(segment, ignored -> new Node());
         continue;
       }
-      boolean rest = part.endsWith("...}");
-      names.add(part.substring(1, part.length() - (rest ? 4 : 1)));
-      node = rest ? node.restNode() : node.namedNode();
+      boolean isRest = segment.endsWith("...}");
+      names.add(segment.substring(1, segment.length() - (isRest ? 4 : 1)));
+      node = isRest ? node.restNode() : node.parameterNode();
     }
     if (node.routes.putIfAbsent(
-            method, new Route(around.wrap(method, path, handler), List.copyOf(names)))
+            method, new Route(middleware.wrap(method, path, handler), List.copyOf(names)))
         != null) {
       throw new IllegalArgumentException("two handlers for " + method + " " + path);
     }
@@ -132,7 +132,7 @@ public final class Router {
     }
     try {
       List<String> values = new ArrayList<>();
-      Node node = find(root, parts(request.path()), 0, values);
+      Node node = find(root, segments(request.path()), 0, values);
       if (node == null) {
         return HttpResponse.text(404, "404 page not found");
       }
@@ -141,11 +141,11 @@ public final class Router {
         return HttpResponse.text(405, request.method() + " is not allowed here")
             .withHeader("allow", String.join(", ", new TreeSet<>(node.routes.keySet())));
       }
-      Map<String, String> named = new HashMap<>();
+      Map<String, String> parameters = new HashMap<>();
       for (int i = 0; i < values.size(); i++) {
-        named.put(route.names.get(i), values.get(i));
+        parameters.put(route.names.get(i), values.get(i));
       }
-      return route.handler.handle(request.withPathParameters(named));
+      return route.handler.handle(request.withPathParameters(parameters));
     } catch (HttpException e) {
       return HttpResponse.text(e.status(), text(e));
     } catch (InterruptedException e) {
@@ -161,57 +161,57 @@ public final class Router {
     }
   }
 
-  private static @Nullable Node find(Node node, List<String> parts, int at, List<String> values) {
-    if (at == parts.size()) {
+  private static @Nullable Node find(Node node, List<String> segments, int index, List<String> values) {
+    if (index == segments.size()) {
       return node.routes.isEmpty() ? null : node;
     }
-    String part = parts.get(at);
-    Node fixed = node.fixed.get(part);
-    if (fixed != null) {
-      Node found = find(fixed, parts, at + 1, values);
+    String segment = segments.get(index);
+    Node literal = node.literal.get(segment);
+    if (literal != null) {
+      Node found = find(literal, segments, index + 1, values);
       if (found != null) {
         return found;
       }
     }
     Node named = node.named;
     if (named != null) {
-      values.add(part);
-      Node found = find(named, parts, at + 1, values);
+      values.add(segment);
+      Node found = find(named, segments, index + 1, values);
       if (found != null) {
         return found;
       }
       values.removeLast();
     }
     if (node.rest != null) {
-      values.add(String.join("/", parts.subList(at, parts.size())));
+      values.add(String.join("/", segments.subList(index, segments.size())));
       return node.rest;
     }
     return null;
   }
 
-  private static void describe(Node node, String path, TreeSet<String> into) {
-    node.routes.keySet().forEach(m -> into.add(m + " " + (path.isEmpty() ? "/" : path)));
-    node.fixed.forEach((part, child) -> describe(child, path + "/" + part, into));
+  private static void describe(Node node, String path, TreeSet<String> routes) {
+    node.routes.keySet().forEach(m -> routes.add(m + " " + (path.isEmpty() ? "/" : path)));
+    node.literal.forEach((segment, child) -> describe(child, path + "/" + segment, routes));
     if (node.named != null) {
-      describe(node.named, path + "/{}", into);
+      describe(node.named, path + "/{}", routes);
     }
     if (node.rest != null) {
-      describe(node.rest, path + "/{...}", into);
+      describe(node.rest, path + "/{...}", routes);
     }
   }
 
-  private static List<String> parts(String path) {
-    List<String> parts = new ArrayList<>();
-    int at = 0;
-    while (at < path.length()) {
-      int end = path.indexOf('/', at);
+  private static List<String> segments(String path) {
+    List<String> segments = new ArrayList<>();
+    int index = 0;
+    while (index < path.length()) {
+      int end = path.indexOf('/', index);
       end = end < 0 ? path.length() : end;
-      if (end > at) {
-        parts.add(path.substring(at, end));
+      if (end > index) {
+        segments.add(path.substring(index, end));
       }
-      at = end + 1;
+      index = end + 1;
     }
-    return parts;
+    return segments;
   }
 
   private static String text(Exception e) {
@@ -222,12 +222,12 @@ public final class Router {
   private record Route(HttpHandler handler, List<String> names) {}
 
   private static final class Node {
-    final Map<String, Node> fixed = new TreeMap<>();
+    final Map<String, Node> literal = new TreeMap<>();
     final Map<String, Route> routes = new HashMap<>();
     @Nullable Node named;
     @Nullable Node rest;
 
-    Node namedNode() {
+    Node parameterNode() {
       Node node = named == null ? new Node() : named;
       named = node;
       return node;

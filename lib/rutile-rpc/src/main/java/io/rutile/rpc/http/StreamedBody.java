@@ -48,7 +48,7 @@ final class StreamedBody extends OutputStream {
   private final boolean chunked;
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
   private boolean started;
-  private boolean refused;
+  private boolean quotaExceeded;
 
   /**
    * @param chunked false for an HTTP/1.0 client, for which closing the connection ends the body
@@ -77,8 +77,8 @@ final class StreamedBody extends OutputStream {
       if (!ctx.channel().isActive()) {
         return null;
       }
-      if (refused) {
-        return HttpBuffers.RESPONSE_REFUSED;
+      if (quotaExceeded) {
+        return HttpBuffers.RESPONSE_QUOTA_EXCEEDED;
       }
       LOG.atWarn().addKeyValue("path", path).setCause(e).log("failed to send HTTP response");
       if (!started) {
@@ -107,8 +107,8 @@ final class StreamedBody extends OutputStream {
 
   private void sendChunk() throws IOException {
     if (!started) {
-      refused = refused || !quota.tryAcquire(STREAM_BYTES);
-      if (refused) {
+      quotaExceeded = quotaExceeded || !quota.tryAcquire(STREAM_BYTES);
+      if (quotaExceeded) {
         throw new IOException("too many large responses are in flight");
       }
       started = true;

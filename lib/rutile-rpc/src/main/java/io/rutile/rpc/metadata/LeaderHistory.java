@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param horizonMillis the newest bound of the leaders that are no longer listed
  * @param current the ID of the current leadership; 0 if there is none
  */
-public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
+public record LeaderHistory(long horizonMillis, List<PastLeader> past, long current) {
   public static final LeaderHistory EMPTY = new LeaderHistory(0, List.of(), 0);
 
   private static final int MAX_PAST = 32;
 
   /** A former leadership, whose timestamps were all below the bound. */
-  public record Past(long id, long boundMillis) {}
+  public record PastLeader(long id, long boundMillis) {}
 
   public LeaderHistory {
     past = List.copyOf(past);
@@ -33,9 +33,9 @@ public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
       return EMPTY;
     }
     try {
-      List<Past> past = new ArrayList<>();
+      List<PastLeader> past = new ArrayList<>();
       for (int i = 2; i < fields.length; i += 2) {
-        past.add(new Past(Long.parseLong(fields[i]), Long.parseLong(fields[i + 1])));
+        past.add(new PastLeader(Long.parseLong(fields[i]), Long.parseLong(fields[i + 1])));
       }
       return new LeaderHistory(Long.parseLong(fields[1]), past, Long.parseLong(fields[0]));
     } catch (NumberFormatException e) {
@@ -52,12 +52,12 @@ public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
 
   /** Returns the history after a new leader has taken over and read the stored TSO bound. */
   public LeaderHistory succeededBy(long id, long inheritedBoundMillis) {
-    List<Past> longer = new ArrayList<>(past);
+    List<PastLeader> newPast = new ArrayList<>(past);
     if (current != 0) {
-      longer.add(new Past(current, inheritedBoundMillis));
+      newPast.add(new PastLeader(current, inheritedBoundMillis));
     }
-    long horizon = longer.size() > MAX_PAST ? longer.removeFirst().boundMillis : horizonMillis;
-    return new LeaderHistory(horizon, longer, id);
+    long horizon = newPast.size() > MAX_PAST ? newPast.removeFirst().boundMillis : horizonMillis;
+    return new LeaderHistory(horizon, newPast, id);
   }
 
   /** Whether this history includes the point at which a store last heard from PD. */

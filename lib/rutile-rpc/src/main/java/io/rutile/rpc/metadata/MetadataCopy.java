@@ -27,7 +27,7 @@ import java.util.zip.GZIPOutputStream;
 public record MetadataCopy(
     long clusterId,
     long storeId,
-    Seen seen,
+    Observation seen,
     Policy policy,
     Map<Long, Long> safePoints,
     Map<String, ByteString> pairs) {
@@ -47,7 +47,7 @@ public record MetadataCopy(
    * @param silentMillis the time since the store last heard from PD
    * @param highestId the highest store, region or peer ID that the store has seen
    */
-  public record Seen(
+  public record Observation(
       long leaderId, long millis, long boundMillis, long silentMillis, long highestId) {}
 
   public MetadataCopy {
@@ -95,15 +95,15 @@ public record MetadataCopy(
       }
       long clusterId = in.readLong();
       long storeId = in.readLong();
-      Seen seen =
-          new Seen(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+      Observation seen =
+          new Observation(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
       Policy policy = Policy.parseFrom(read(in));
       Map<Long, Long> safePoints = new HashMap<>();
-      for (int left = in.readInt(); left > 0; left--) {
+      for (int remaining = in.readInt(); remaining > 0; remaining--) {
         safePoints.put(in.readLong(), in.readLong());
       }
       Map<String, ByteString> pairs = new HashMap<>();
-      for (int left = in.readInt(); left > 0; left--) {
+      for (int remaining = in.readInt(); remaining > 0; remaining--) {
         pairs.put(read(in).toStringUtf8(), read(in));
       }
       if (in.read() != -1) { // reaching the end checks the CRC

@@ -31,7 +31,7 @@ final class CallMemory extends ServerStreamTracer {
   private final MemoryQuota quota;
   private final UnsentResponses unsent;
   private volatile MethodType type = MethodType.UNKNOWN;
-  private volatile @Nullable Status refusal;
+  private volatile @Nullable Status rejection;
 
   /** Owned by the thread that decodes and handles the stream's current message. */
   private long streamedBytes;
@@ -54,8 +54,8 @@ final class CallMemory extends ServerStreamTracer {
   }
 
   /** Returns the status with which the call's request was rejected, or null if it was not. */
-  @Nullable Status refusal() {
-    return refusal;
+  @Nullable Status rejection() {
+    return rejection;
   }
 
   /** Whether other calls may need the request memory that this one holds. */
@@ -69,7 +69,7 @@ final class CallMemory extends ServerStreamTracer {
    */
   boolean reserveEncoded(int bytes) {
     // A single request is already reserved, when gRPC reports its size.
-    return type.clientSendsOneMessage() ? refusal == null : reserve(bytes);
+    return type.clientSendsOneMessage() ? rejection == null : reserve(bytes);
   }
 
   /**
@@ -78,7 +78,7 @@ final class CallMemory extends ServerStreamTracer {
    */
   boolean reserveDecoded(long decodedBytes) {
     if (decodedBytes > quota.messageLimitBytes()) {
-      return refusePermanently(decodedBytes);
+      return rejectPermanently(decodedBytes);
     }
     long held = request.bytes() + streamedBytes;
     return reserve(Math.max(0, quota.messageBytes(held, decodedBytes) - held));
@@ -97,24 +97,24 @@ final class CallMemory extends ServerStreamTracer {
 
   private boolean reserve(long bytes) {
     if (bytes > quota.limitBytes()) {
-      return refusePermanently(bytes);
+      return rejectPermanently(bytes);
     }
     if (!quota.tryAcquire(bytes)) {
-      refusal = Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal());
+      rejection = Status.RESOURCE_EXHAUSTED.withDescription(quota.quotaExceededMessage());
     } else if (type.clientSendsOneMessage()) {
       request.add(bytes);
     } else {
       streamedBytes += bytes;
     }
-    return refusal == null;
+    return rejection == null;
   }
 
   /**
    * Rejects the call with INVALID_ARGUMENT rather than RESOURCE_EXHAUSTED, which clients would
    * retry.
    */
-  private boolean refusePermanently(long bytes) {
-    refusal = Status.INVALID_ARGUMENT.withDescription(quota.tooLarge(bytes));
+  private boolean rejectPermanently(long bytes) {
+    rejection = Status.INVALID_ARGUMENT.withDescription(quota.tooLargeMessage(bytes));
     return false;
   }
 

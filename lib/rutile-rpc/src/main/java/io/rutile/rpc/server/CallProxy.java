@@ -29,7 +29,7 @@ public final class CallProxy {
    * The on-ready threshold of the outgoing call. It is small because the queue of a ready call is
    * not accounted for, and queued tiny messages take many times their own size.
    */
-  private static final int READY_BYTES = 256;
+  private static final int ON_READY_THRESHOLD_BYTES = 256;
 
   private CallProxy() {}
 
@@ -42,14 +42,14 @@ public final class CallProxy {
   public static <Q, R> ServerCall.Listener<Q> start(
       ServerCall<Q, R> call, Metadata headers, Channel target, int windowBytes) {
     CallMemory memory = CallMemory.current();
-    Buffers partial = new Buffers(memory.buffers);
+    BufferedBytes partialResponse = new BufferedBytes(memory.buffers);
     ClientCall<Q, R> outgoing =
         target.newCall(
             call.getMethodDescriptor(),
             CallOptions.DEFAULT
-                .withOnReadyThreshold(READY_BYTES)
-                .withStreamTracerFactory(new Receiving(partial)));
-    Responses<Q, R> relay = new Responses<>(call, outgoing, memory, partial, windowBytes);
+                .withOnReadyThreshold(ON_READY_THRESHOLD_BYTES)
+                .withStreamTracerFactory(new InboundSizeTracer(partialResponse)));
+    ResponseRelay<Q, R> relay = new ResponseRelay<>(call, outgoing, memory, partialResponse, windowBytes);
     CallerChain.append(headers, call);
     outgoing.start(relay, headers);
     outgoing.request(1);
@@ -58,18 +58,18 @@ public final class CallProxy {
     } else {
       // Wait until the outgoing call is ready: without a connection, it would keep a decoded
       // message on the heap.
-      relay.requests.sent();
+      relay.requests.onSent();
     }
-    return new Requests<>(outgoing, relay);
+    return new RequestRelay<>(outgoing, relay);
   }
 
   /** Relays requests from the caller to the target. */
-  private static final class Requests<Q, R> extends ServerCall.Listener<Q> {
+  private static final class RequestRelay<Q, R> extends ServerCall.Listener<Q> {
     private final ClientCall<Q, R> outgoing;
-    private final Responses<Q, R> relay;
-    private boolean refused;
+    private final ResponseRelay<Q, R> relay;
+    private boolean rejected;
 
-    Requests(ClientCall<Q, R> outgoing, Responses<Q, R> relay) {
+    RequestRelay(ClientCall<Q, R> outgoing, ResponseRelay<Q, R> relay) {
       this.outgoing = outgoing;
       this.relay = relay;
     }
@@ -80,15 +80,15 @@ public final class CallProxy {
       long bytes = MemoryQuotaInterceptor.sizeOf(message, method.getRequestMarshaller());
       if (relay.requests.buffers.reserve(bytes)) {
         outgoing.sendMessage(message);
-        relay.requests.sent();
+        relay.requests.onSent();
       } else {
-        refused = true;
+        rejected = true;
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!refused) {
+      if (!rejected) {
         outgoing.halfClose();
       }
     }
@@ -115,30 +115,30 @@ public final class CallProxy {
 
     @Override
     public void onReady() {
-      relay.responses.ready();
+      relay.responses.requestNextIfReady();
     }
   }
 
   /** Relays responses from the target to the caller. */
-  private static final class Responses<Q, R> extends ClientCall.Listener<R> {
+  private static final class ResponseRelay<Q, R> extends ClientCall.Listener<R> {
     private final ServerCall<Q, R> call;
-    private final Buffers partial;
+    private final BufferedBytes partialResponse;
     private final CallMemory memory;
     private final int windowBytes;
     final FlowControl requests;
     final FlowControl responses;
     volatile boolean ended;
 
-    Responses(
+    ResponseRelay(
         ServerCall<Q, R> call,
         ClientCall<Q, R> outgoing,
         CallMemory memory,
-        Buffers partial,
+        BufferedBytes partialResponse,
         int windowBytes) {
       this.memory = memory;
       this.windowBytes = windowBytes;
       this.call = call;
-      this.partial = partial;
+      this.partialResponse = partialResponse;
       this.requests = new FlowControl(memory.buffers, outgoing::isReady, () -> call.request(1));
       this.responses = new FlowControl(memory.buffers, call::isReady, () -> outgoing.request(1));
     }
@@ -153,18 +153,18 @@ public final class CallProxy {
       if (ended) {
         return;
       }
-      partial.release();
+      partialResponse.release();
       call.sendMessage(message);
       if (call.getMethodDescriptor().getType().serverSendsOneMessage()
           || call.isReady()
           || responses.buffers.reserve(windowBytes)) {
-        responses.sent();
+        responses.onSent();
       }
     }
 
     @Override
     public void onReady() {
-      requests.ready();
+      requests.requestNextIfReady();
     }
 
     @Override
@@ -172,11 +172,11 @@ public final class CallProxy {
       boolean open = !ended;
       ended = true;
       // The account may outlive this call, if the caller's stream has several targets.
-      partial.release();
+      partialResponse.release();
       requests.buffers.release();
       responses.buffers.release();
       // If a request was rejected for lack of memory, the interceptor closes the call.
-      if (open && !call.isCancelled() && memory.refusal() == null) {
+      if (open && !call.isCancelled() && memory.rejection() == null) {
         call.close(status, trailers);
       }
     }
@@ -185,27 +185,27 @@ public final class CallProxy {
   /** Flow control for one direction: requests the next message once the receiver is ready. */
   private static final class FlowControl {
     /** The buffered bytes, which are released once the receiver is ready. */
-    final Buffers buffers;
+    final BufferedBytes buffers;
 
     private final BooleanSupplier receiverReady;
     private final Runnable requestNext;
-    private boolean owed;
+    private boolean requestPending;
 
     FlowControl(BufferAccount account, BooleanSupplier receiverReady, Runnable requestNext) {
-      this.buffers = new Buffers(account);
+      this.buffers = new BufferedBytes(account);
       this.receiverReady = receiverReady;
       this.requestNext = requestNext;
     }
 
-    synchronized void sent() {
+    synchronized void onSent() {
       // Set the flag before checking, so that a concurrent ready signal is not missed.
-      owed = true;
-      ready();
+      requestPending = true;
+      requestNextIfReady();
     }
 
-    synchronized void ready() {
-      if (owed && receiverReady.getAsBoolean()) {
-        owed = false;
+    synchronized void requestNextIfReady() {
+      if (requestPending && receiverReady.getAsBoolean()) {
+        requestPending = false;
         buffers.release();
         requestNext.run();
       }
@@ -213,8 +213,8 @@ public final class CallProxy {
   }
 
   /** The bytes that the outgoing connection buffers for the call. Thread-safe. */
-  private record Buffers(BufferAccount account, AtomicLong held) {
-    Buffers(BufferAccount account) {
+  private record BufferedBytes(BufferAccount account, AtomicLong held) {
+    BufferedBytes(BufferAccount account) {
       this(account, new AtomicLong());
     }
 
@@ -234,11 +234,11 @@ public final class CallProxy {
    * Accounts for a response as it arrives, because gRPC buffers a whole message regardless of the
    * flow-control window.
    */
-  private static final class Receiving extends ClientStreamTracer.Factory {
-    private final Buffers partial;
+  private static final class InboundSizeTracer extends ClientStreamTracer.Factory {
+    private final BufferedBytes partialResponse;
 
-    Receiving(Buffers partial) {
-      this.partial = partial;
+    InboundSizeTracer(BufferedBytes partialResponse) {
+      this.partialResponse = partialResponse;
     }
 
     @Override
@@ -247,7 +247,7 @@ public final class CallProxy {
       return new ClientStreamTracer() {
         @Override
         public void inboundWireSize(long bytes) {
-          var _ = partial.reserve(bytes);
+          var _ = partialResponse.reserve(bytes);
         }
       };
     }

@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 public final class ChunkStream<Q extends Message, R> implements StreamObserver<byte[]> {
   private static final int WINDOW_CHUNKS = 4;
   private static final int WINDOW_BYTES = 1 << 20;
-  private static final int FREE_RETAINED_BYTES = 512 << 10;
+  private static final int MAX_UNCHARGED_RETAINED_BYTES = 512 << 10;
 
   /** Consumes the chunks of one stream. */
   public interface Sink<Q, R> extends AutoCloseable {
@@ -63,7 +63,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     void close();
   }
 
-  private final PrototypeMarshaller<Q> type;
+  private final PrototypeMarshaller<Q> marshaller;
   private final Sink<Q, R> sink;
   private final ServerCallStreamObserver<R> call;
   private final Executor executor;
@@ -95,16 +95,16 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       Executor executor,
       MemoryQuota memory,
       StreamLimit streams) {
-    PrototypeMarshaller<Q> type = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
+    PrototypeMarshaller<Q> marshaller = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
     return ServerMethodDefinition.create(
-        method.toBuilder(new Undecoded(), method.getResponseMarshaller())
+        method.toBuilder(new RawBytesMarshaller(), method.getResponseMarshaller())
             .setSchemaDescriptor(method.getSchemaDescriptor())
             .build(),
         ServerCalls.asyncClientStreamingCall(
-            call -> new ChunkStream<>(type, sinks.get(), call, executor, memory, streams).open()));
+            call -> new ChunkStream<>(marshaller, sinks.get(), call, executor, memory, streams).open()));
   }
 
-  private static final class Undecoded implements MethodDescriptor.Marshaller<byte[]> {
+  private static final class RawBytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     @Override
     public InputStream stream(byte[] message) {
       return new ByteArrayInputStream(message);
@@ -124,13 +124,13 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   }
 
   private ChunkStream(
-      PrototypeMarshaller<Q> type,
+      PrototypeMarshaller<Q> marshaller,
       Sink<Q, R> sink,
       StreamObserver<R> call,
       Executor executor,
       MemoryQuota memory,
       StreamLimit streams) {
-    this.type = type;
+    this.marshaller = marshaller;
     this.sink = sink;
     this.call = (ServerCallStreamObserver<R>) call;
     this.executor = executor;
@@ -158,7 +158,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     if (!streams.tryAcquire(holder)) {
       // Fail immediately, without waiting for the queued chunk, because the client is filling the
       // flow-control window.
-      reportFailure(streams.refusal().asRuntimeException());
+      reportFailure(streams.limitExceededStatus().asRuntimeException());
       return false;
     }
     admitted.set(true);
@@ -199,7 +199,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     if (memory.tryAcquire(held)) {
       enqueue(encoded, held);
     } else {
-      refuse(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+      failAfterQueued(Status.RESOURCE_EXHAUSTED.withDescription(memory.quotaExceededMessage()));
     }
     Async.whenComplete(
         work,
@@ -221,10 +221,10 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     boolean tooLarge = decoded > memory.messageLimitBytes();
     if (tooLarge || !memory.tryAcquire(bytes - held)) {
       memory.release(held);
-      refuse(
+      failAfterQueued(
           tooLarge
-              ? Status.INVALID_ARGUMENT.withDescription(memory.tooLarge(decoded))
-              : Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+              ? Status.INVALID_ARGUMENT.withDescription(memory.tooLargeMessage(decoded))
+              : Status.RESOURCE_EXHAUSTED.withDescription(memory.quotaExceededMessage()));
       return;
     }
     onQueueChanged(1, length);
@@ -236,7 +236,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   private void take(Q chunk) {
     long bytes = sink.retainedBytes(chunk);
-    if (bytes > Math.max(retainedBytes, FREE_RETAINED_BYTES)) {
+    if (bytes > Math.max(retainedBytes, MAX_UNCHARGED_RETAINED_BYTES)) {
       if (!streams.tryRetain(retainedBytes, bytes - retainedBytes)) {
         throw Status.RESOURCE_EXHAUSTED
             .withDescription(
@@ -250,19 +250,19 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   }
 
   /** Fails the stream once the chunks already queued have been consumed. */
-  private void refuse(Status status) {
+  private void failAfterQueued(Status status) {
     work =
         work.thenComposeAsync(
             _ -> CompletableFuture.failedFuture(status.asRuntimeException()), executor);
   }
 
   private Message prototype() {
-    return Objects.requireNonNull(type.getMessagePrototype());
+    return Objects.requireNonNull(marshaller.getMessagePrototype());
   }
 
   private Q decode(byte[] encoded) {
     try {
-      return type.getMessageClass().cast(prototype().getParserForType().parseFrom(encoded));
+      return marshaller.getMessageClass().cast(prototype().getParserForType().parseFrom(encoded));
     } catch (InvalidProtocolBufferException e) {
       throw Status.INVALID_ARGUMENT
           .withDescription("malformed chunk: " + e.getMessage())
@@ -360,8 +360,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     while (cause instanceof CompletionException && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    return cause instanceof StatusRuntimeException known
-        ? known
+    return cause instanceof StatusRuntimeException statusException
+        ? statusException
         : Status.UNKNOWN.withDescription(cause.getMessage()).withCause(cause).asRuntimeException();
   }
 }

@@ -46,7 +46,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   /**
    * The number of calls per connection that are admitted without counting against the call limit.
    */
-  static final int FREE_CALLS = 4;
+  static final int UNCOUNTED_CALLS = 4;
 
   /**
    * When PD ends this stream, the Rust client waits forever unless the server also resets the
@@ -89,8 +89,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       MemoryQuota requests,
       MemoryQuota calls,
       Set<String> peerPaths,
-      Duration stall,
-      int messageBytes) {}
+      Duration stallTimeout,
+      int maxMessageBytes) {}
 
   private final class Call {
     private final BufferAccount buffers;
@@ -110,15 +110,15 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     private Call(ChannelHandlerContext ctx, Http2Stream stream) {
       this.ctx = ctx;
       this.stream = stream;
-      this.buffers = account.openCall(stream.id(), () -> endSoon(EVICTED));
-      this.memory = new CallMemory(limits.requests(), unsentBytes, buffers, this::endSoon);
+      this.buffers = account.openCall(stream.id(), () -> scheduleEnd(EVICTED));
+      this.memory = new CallMemory(limits.requests(), unsentBytes, buffers, this::scheduleEnd);
     }
 
     /**
      * Schedules the end of the call, which the service sees as a cancellation. May be called from
      * any thread.
      */
-    private void endSoon(Status status) {
+    private void scheduleEnd(Status status) {
       ctx.executor().execute(() -> end(status));
     }
 
@@ -184,7 +184,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       buffers.setUnreadNanos(Math.max(0, unreadChecks - 1) * checkNanos);
       if (unreadChecks > CHECKS_PER_TIMEOUT
           && (memory.holdsScarceMemory() || buffers.holdsScarceBuffers())) {
-        endSoon(UNREAD);
+        scheduleEnd(UNREAD);
         return true;
       }
       return false;
@@ -222,7 +222,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     this.http2 = grpc.connection();
     this.account = account;
     this.limits = limits;
-    this.checkNanos = limits.stall().toNanos() / CHECKS_PER_TIMEOUT;
+    this.checkNanos = limits.stallTimeout().toNanos() / CHECKS_PER_TIMEOUT;
   }
 
   void install(Channel channel) {
@@ -264,7 +264,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       short weight,
       boolean exclusive,
       int padding,
-      boolean last)
+      boolean endOfStream)
       throws Http2Exception {
     if (headers.size() > MAX_HEADERS || calls.containsKey(streamId)) {
       throw Http2Exception.connectionError(
@@ -277,11 +277,11 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     String path = String.valueOf(headers.path());
     call.resetAfterTrailers = path.equals(TSO_PATH);
     if (path.equals(OversizedBatches.PATH)) {
-      call.oversized = new OversizedBatches(limits.messageBytes());
+      call.oversized = new OversizedBatches(limits.maxMessageBytes());
     }
     if (limits.peerPaths().contains(path)) {
       call.buffers.markPeer();
-    } else if (http2.numActiveStreams() > FREE_CALLS && !tryCount(call)) {
+    } else if (http2.numActiveStreams() > UNCOUNTED_CALLS && !tryCount(call)) {
       call.end(TOO_MANY_CALLS);
       return;
     }
@@ -289,7 +289,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     ctx.channel().config().setAllocator(call.buffers);
     OPENING.set(call);
     try {
-      super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, last);
+      super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     } finally {
       OPENING.set(null);
       ctx.channel().config().setAllocator(account);
@@ -299,18 +299,18 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   private boolean tryCount(Call call) {
     MemoryQuota open = limits.calls();
     long free = open.limitBytes() - open.usedBytes();
-    call.counted = MemoryQuota.fitsShare(countedCalls, 1, free) && open.tryAcquire(1);
+    call.counted = MemoryQuota.fitsFairShare(countedCalls, 1, free) && open.tryAcquire(1);
     countedCalls += call.counted ? 1 : 0;
     return call.counted;
   }
 
   @Override
   public int onDataRead(
-      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean last)
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     Call call = calls.get(streamId);
     if (call == null || call.buffers.isPeer()) {
-      return super.onDataRead(ctx, streamId, data, padding, last);
+      return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
     // Copy the frame: gRPC may retain it, which would pin a read buffer that other calls share.
     int length = data.readableBytes();
@@ -332,8 +332,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
         direct.onDiscarded(call.stream, discarded);
       }
       int processed =
-          copy.isReadable() || length == 0 || last
-              ? super.onDataRead(ctx, streamId, copy, padding, last)
+          copy.isReadable() || length == 0 || endOfStream
+              ? super.onDataRead(ctx, streamId, copy, padding, endOfStream)
               : padding;
       call.countUnread();
       return processed + discarded;

@@ -14,8 +14,8 @@ final class CopiedSlices extends ChannelOutboundHandlerAdapter {
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     ByteBuf frame = (ByteBuf) message;
-    ByteBuf whole = frame.unwrap() == null ? frame : frame.unwrap();
-    if (!frame.isContiguous() || whole.capacity() > DirectMemory.MAX_POOLED_BYTES) {
+    ByteBuf parent = frame.unwrap() == null ? frame : frame.unwrap();
+    if (!frame.isContiguous() || parent.capacity() > DirectMemory.MAX_POOLED_BYTES) {
       try {
         ByteBuf copy = ctx.alloc().ioBuffer(frame.readableBytes()).writeBytes(frame);
         frame.release();

@@ -33,11 +33,11 @@ public final class DecodeLimit {
   }
 
   private final int allPermits;
-  private final Semaphore free;
+  private final Semaphore semaphore;
 
   DecodeLimit(long decodedBytes) {
     allPermits = Math.clamp(decodedBytes / MAX_EXPANSION / PERMIT_BYTES, 1, Integer.MAX_VALUE);
-    free = new Semaphore(allPermits, true);
+    semaphore = new Semaphore(allPermits, true);
   }
 
   /** Reads and decodes the stream that gRPC gives a marshaller. */
@@ -50,11 +50,11 @@ public final class DecodeLimit {
     if (start.length < PROBE_BYTES) {
       return read(new ByteArrayInputStream(start), start.length, decoder);
     }
-    free.acquireUninterruptibly(allPermits);
+    semaphore.acquireUninterruptibly(allPermits);
     try {
       return decoder.decode(Bytes.concat(start, message.readAllBytes()));
     } finally {
-      free.release(allPermits);
+      semaphore.release(allPermits);
     }
   }
 
@@ -63,11 +63,11 @@ public final class DecodeLimit {
     if (permits == 0) {
       return decoder.decode(readFully(message, length));
     }
-    free.acquireUninterruptibly(permits);
+    semaphore.acquireUninterruptibly(permits);
     try {
       return decoder.decode(readFully(message, length));
     } finally {
-      free.release(permits);
+      semaphore.release(permits);
     }
   }
 

@@ -18,7 +18,7 @@ public final class DecodedSize {
    * Smaller messages are assumed to consist of small fields, which saves scanning the typical
    * request.
    */
-  static final int SCANNED_FROM_BYTES = 4 << 10;
+  static final int MIN_SCANNED_BYTES = 4 << 10;
 
   /**
    * The number of copies of the data: the message, the decoded values, and the write or response
@@ -30,7 +30,7 @@ public final class DecodedSize {
   private static final int FIELD_BYTES = 160;
 
   /** Deeper messages, which only expressions have, are assumed to consist of small fields. */
-  private static final int DEPTH_MAX = 32;
+  private static final int MAX_DEPTH = 32;
 
   private static final int SMALL_FIELD_EXPANSION = 16;
 
@@ -44,7 +44,7 @@ public final class DecodedSize {
 
   /** The estimate for a message of that type. */
   public static long of(Descriptor type, byte[] encoded, int from, int length) {
-    return length < SCANNED_FROM_BYTES ? ofSmall(length) : scan(type, encoded, from, length);
+    return length < MIN_SCANNED_BYTES ? ofSmall(length) : scan(type, encoded, from, length);
   }
 
   static long ofSmall(int length) {
@@ -59,7 +59,7 @@ public final class DecodedSize {
   }
 
   private void add(Descriptor type, byte[] encoded, int from, int length, int depth) {
-    if (depth == DEPTH_MAX) {
+    if (depth == MAX_DEPTH) {
       bytes += (long) SMALL_FIELD_EXPANSION * length;
       return;
     }
@@ -80,8 +80,8 @@ public final class DecodedSize {
           } else {
             in.skipField(tag);
           }
-          boolean kept = field == null || field.isRepeated();
-          bytes += kept ? (long) SMALL_FIELD_EXPANSION * (in.getTotalBytesRead() - start) : 0;
+          boolean retained = field == null || field.isRepeated();
+          bytes += retained ? (long) SMALL_FIELD_EXPANSION * (in.getTotalBytesRead() - start) : 0;
           continue;
         }
         int size = in.readRawVarint32();
@@ -94,7 +94,7 @@ public final class DecodedSize {
           bytes += (long) Long.BYTES * size;
         }
       }
-    } catch (IOException malformed) {
+    } catch (IOException e) {
       // The decoder stops at the same place, and reports it.
     }
   }

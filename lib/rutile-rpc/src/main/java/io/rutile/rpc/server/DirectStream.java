@@ -53,7 +53,7 @@ public final class DirectStream {
   private volatile boolean compresses;
 
   /** Bytes that were received directly and have not yet been acknowledged with a window update. */
-  private int owedBytes;
+  private int unackedBytes;
 
   DirectStream(DirectStreams connection, Http2Stream stream) {
     this.connection = connection;
@@ -67,13 +67,13 @@ public final class DirectStream {
   public static @Nullable DirectStream ofCurrentCall() {
     DirectStream direct = KEY.get();
     if (direct != null) {
-      direct.allowed = AccessControl.bypassOfStream();
+      direct.allowed = AccessControl.currentStreamBypass();
     }
     return direct;
   }
 
   /** Sets the receiver of direct messages. May be called from any thread. */
-  public void receiveWith(Receiver direct) {
+  public void setReceiver(Receiver direct) {
     receiver = direct;
   }
 
@@ -92,7 +92,7 @@ public final class DirectStream {
         || !allowed.getAsBoolean()
         || framedBytes == 0 // gRPC sends the headers with the first message
         || framedBytes != bytesFromGrpc
-        || !connection.reserve(stream, size)) {
+        || !connection.tryReserve(stream, size)) {
       return false;
     }
     connection.send(stream, message.get());
@@ -117,7 +117,7 @@ public final class DirectStream {
     if (!direct.receive(message)) {
       return false;
     }
-    owedBytes = connection.repay(stream.id(), owedBytes + length);
+    unackedBytes = connection.maybeSendWindowUpdate(stream.id(), unackedBytes + length);
     return true;
   }
 

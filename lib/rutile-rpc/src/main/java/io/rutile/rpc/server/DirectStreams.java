@@ -35,7 +35,7 @@ final class DirectStreams extends ChannelDuplexHandler {
   /**
    * A window update is sent when the unacknowledged bytes reach the window size divided by this.
    */
-  private static final int REPAID_SHARE = 8;
+  private static final int WINDOW_UPDATE_DIVISOR = 8;
 
   /**
    * The minimum read buffer size. By default, Netty shrinks its buffers to the typical message
@@ -58,9 +58,9 @@ final class DirectStreams extends ChannelDuplexHandler {
   private final FrameScanner inbound =
       new FrameScanner(Http2CodecUtil.connectionPrefaceBuf().readableBytes());
   private final FrameScanner outbound = new FrameScanner(0);
-  private final int repaidAt;
+  private final int windowUpdateThreshold;
   private @Nullable ChannelHandlerContext context;
-  private int owedBytes;
+  private int unackedBytes;
   private boolean grpcHasRead;
   private boolean grpcMustRead;
   private boolean grpcMustWrite;
@@ -68,7 +68,7 @@ final class DirectStreams extends ChannelDuplexHandler {
   DirectStreams(Http2Connection connection, int windowBytes) {
     this.connection = connection;
     this.directKey = connection.newKey();
-    this.repaidAt = windowBytes / REPAID_SHARE;
+    this.windowUpdateThreshold = windowBytes / WINDOW_UPDATE_DIVISOR;
   }
 
   /** Returns the read buffer allocator for a server that has direct methods. */
@@ -85,12 +85,12 @@ final class DirectStreams extends ChannelDuplexHandler {
       @Override
       public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
         DirectStreams reading = READING.get();
-        return reading != null && methods.contains(method) ? reading.adoptNewest() : NO_TRACER;
+        return reading != null && methods.contains(method) ? reading.registerNewestStream() : NO_TRACER;
       }
     };
   }
 
-  private ServerStreamTracer adoptNewest() {
+  private ServerStreamTracer registerNewestStream() {
     Http2Stream stream = connection.stream(connection.remote().lastStreamCreated());
     DirectStream direct = new DirectStream(this, stream);
     stream.setProperty(directKey, direct);
@@ -126,15 +126,15 @@ final class DirectStreams extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ByteBuf bytes = (ByteBuf) message;
     try {
-      int at = bytes.readerIndex();
-      while ((at = inbound.nextHeader(bytes, at)) >= 0) {
+      int position = bytes.readerIndex();
+      while ((position = inbound.nextHeader(bytes, position)) >= 0) {
         if (inbound.type() == Http2FrameTypes.DATA) {
-          onData(bytes, at);
+          onData(bytes, position);
         } else {
-          notePing(inbound);
+          checkForPing(inbound);
         }
       }
-      passOn(bytes, bytes.writerIndex());
+      passToGrpc(bytes, bytes.writerIndex());
     } finally {
       bytes.release();
     }
@@ -143,19 +143,19 @@ final class DirectStreams extends ChannelDuplexHandler {
   private void onData(ByteBuf bytes, int payload) {
     int start = payload - DirectFrames.HEADER_BYTES;
     int length = inbound.length();
-    boolean whole = start >= bytes.readerIndex() && length <= bytes.writerIndex() - payload;
-    passOn(bytes, start); // Earlier frames may open or close the stream.
+    boolean complete = start >= bytes.readerIndex() && length <= bytes.writerIndex() - payload;
+    passToGrpc(bytes, start); // Earlier frames may open or close the stream.
     DirectStream direct = directOf(inbound);
     if (direct == null) {
       return;
     }
-    if (whole
+    if (complete
         && !grpcMustRead
         && !inbound.hasFlags()
         && length <= DirectFrames.MAX_PAYLOAD_BYTES
         && direct.tryReceive(bytes, payload, length)) {
       bytes.readerIndex(payload + length);
-      owedBytes = repay(Http2CodecUtil.CONNECTION_STREAM_ID, owedBytes + length);
+      unackedBytes = maybeSendWindowUpdate(Http2CodecUtil.CONNECTION_STREAM_ID, unackedBytes + length);
     } else {
       grpcMustRead = false;
       direct.onPassedToGrpc(length);
@@ -163,7 +163,7 @@ final class DirectStreams extends ChannelDuplexHandler {
   }
 
   /** Passes the unread bytes before index {@code end} to gRPC. */
-  private void passOn(ByteBuf bytes, int end) {
+  private void passToGrpc(ByteBuf bytes, int end) {
     int length = end - bytes.readerIndex();
     if (length > 0) {
       grpcHasRead = true;
@@ -191,19 +191,19 @@ final class DirectStreams extends ChannelDuplexHandler {
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     ByteBuf bytes = (ByteBuf) message;
-    int at = bytes.readerIndex();
-    while ((at = outbound.nextHeader(bytes, at)) >= 0) {
+    int position = bytes.readerIndex();
+    while ((position = outbound.nextHeader(bytes, position)) >= 0) {
       DirectStream direct = outbound.type() == Http2FrameTypes.DATA ? directOf(outbound) : null;
       if (direct != null) {
         grpcMustWrite = false;
         direct.onWrittenByGrpc(outbound.length());
       }
-      notePing(outbound);
+      checkForPing(outbound);
     }
     ctx.write(message, promise);
   }
 
-  private void notePing(FrameScanner frame) {
+  private void checkForPing(FrameScanner frame) {
     if (frame.type() == Http2FrameTypes.PING) {
       grpcMustRead = true;
       grpcMustWrite = true;
@@ -215,13 +215,13 @@ final class DirectStreams extends ChannelDuplexHandler {
     return context().executor().inEventLoop();
   }
 
-  /** See {@link DirectFrames#reserve}. */
-  boolean reserve(Http2Stream stream, int messageBytes) {
+  /** See {@link DirectFrames#tryReserve}. */
+  boolean tryReserve(Http2Stream stream, int messageBytes) {
     return !grpcMustWrite
-        && DirectFrames.reserve(context().channel(), connection, stream, messageBytes);
+        && DirectFrames.tryReserve(context().channel(), connection, stream, messageBytes);
   }
 
-  /** Sends a message after a successful {@link #reserve}. */
+  /** Sends a message after a successful {@link #tryReserve}. */
   void send(Http2Stream stream, byte[] message) {
     DirectFrames.sendMessage(context(), stream.id(), message);
   }
@@ -230,11 +230,11 @@ final class DirectStreams extends ChannelDuplexHandler {
    * Sends a window update once enough bytes are unacknowledged. Returns the number that remain
    * unacknowledged.
    */
-  int repay(int streamId, int owed) {
-    if (owed < repaidAt) {
-      return owed;
+  int maybeSendWindowUpdate(int streamId, int unacked) {
+    if (unacked < windowUpdateThreshold) {
+      return unacked;
     }
-    DirectFrames.sendWindowUpdate(context(), streamId, owed);
+    DirectFrames.sendWindowUpdate(context(), streamId, unacked);
     return 0;
   }
 }

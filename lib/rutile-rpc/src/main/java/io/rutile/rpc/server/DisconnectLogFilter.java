@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DisconnectLogFilter implements Filter {
   /** A strong reference: an unreferenced logger is garbage-collected, along with its filter. */
-  private static final Logger GRPC = Logger.getLogger("io.grpc.netty.NettyServerHandler");
+  private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
   private final @Nullable Filter next;
 
@@ -26,18 +26,18 @@ final class DisconnectLogFilter implements Filter {
 
   /** Installs the filter on gRPC's logger. Idempotent. */
   static synchronized void install() {
-    Filter present = GRPC.getFilter();
-    if (!(present instanceof DisconnectLogFilter)) {
-      GRPC.setFilter(new DisconnectLogFilter(present));
+    Filter existing = GRPC_LOGGER.getFilter();
+    if (!(existing instanceof DisconnectLogFilter)) {
+      GRPC_LOGGER.setFilter(new DisconnectLogFilter(existing));
     }
   }
 
   @Override
   public boolean isLoggable(LogRecord event) {
-    boolean departed =
+    boolean disconnected =
         event.getThrown() instanceof Http2Exception.StreamException failure
             && (failure.error() == Http2Error.STREAM_CLOSED
                 || failure.error() == Http2Error.CANCEL);
-    return !departed && (next == null || next.isLoggable(event));
+    return !disconnected && (next == null || next.isLoggable(event));
   }
 }

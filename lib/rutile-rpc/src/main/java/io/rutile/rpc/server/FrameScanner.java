@@ -13,13 +13,13 @@ final class FrameScanner {
 
   private int streamId;
   private int headerBytes;
-  private int payloadLeft;
+  private int remainingPayload;
 
   /**
    * @param prefaceBytes the number of bytes before the first frame
    */
   FrameScanner(int prefaceBytes) {
-    payloadLeft = prefaceBytes;
+    remainingPayload = prefaceBytes;
   }
 
   /**
@@ -29,10 +29,10 @@ final class FrameScanner {
    */
   int nextHeader(ByteBuf bytes, int from) {
     int end = bytes.writerIndex();
-    int skipped = Math.min(payloadLeft, end - from);
-    payloadLeft -= skipped;
-    for (int at = from + skipped; at < end; at++) {
-      int next = bytes.getUnsignedByte(at);
+    int skipped = Math.min(remainingPayload, end - from);
+    remainingPayload -= skipped;
+    for (int position = from + skipped; position < end; position++) {
+      int next = bytes.getUnsignedByte(position);
       if (headerBytes < HEADER_BYTES - Integer.BYTES) {
         head = head << 8 | next;
       } else {
@@ -40,8 +40,8 @@ final class FrameScanner {
       }
       if (++headerBytes == HEADER_BYTES) {
         headerBytes = 0;
-        payloadLeft = length();
-        return at + 1;
+        remainingPayload = length();
+        return position + 1;
       }
     }
     return -1;

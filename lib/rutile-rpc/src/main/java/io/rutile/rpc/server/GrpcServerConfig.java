@@ -62,7 +62,7 @@ public record GrpcServerConfig(
             about = "Minimum size, in bytes, of a gRPC message that is compressed.",
             byDefault = "4096",
             min = "0")
-        int compressedFromBytes) {
+        int minCompressedMessageBytes) {
   private static final String QUOTA = "server.grpc-memory-pool-quota";
 
   /** TiKV's defaults, but with a memory quota. */
@@ -73,6 +73,6 @@ public record GrpcServerConfig(
 
   /** Compression of what the server sends, or null for none. */
   public @Nullable Gzip gzip() {
-    return compression.equals("gzip") ? new Gzip(compressedFromBytes) : null;
+    return compression.equals("gzip") ? new Gzip(minCompressedMessageBytes) : null;
   }
 }

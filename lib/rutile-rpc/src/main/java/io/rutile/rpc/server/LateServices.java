@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * UNIMPLEMENTED, which they do not. Thread-safe.
  */
 final class LateServices extends HandlerRegistry {
-  private static final Status NOT_YET =
+  private static final Status NOT_READY =
       Status.UNAVAILABLE.withDescription("the server is not ready yet");
 
   private final MutableHandlerRegistry services = new MutableHandlerRegistry();
@@ -31,8 +31,8 @@ final class LateServices extends HandlerRegistry {
     this.serving = serving;
   }
 
-  void setServing(boolean changed) {
-    serving = changed;
+  void setServing(boolean newServing) {
+    serving = newServing;
   }
 
   void add(ServerServiceDefinition service) {
@@ -43,27 +43,27 @@ final class LateServices extends HandlerRegistry {
   public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
       String name, @Nullable String authority) {
     ServerMethodDefinition<?, ?> found = services.lookupMethod(name, authority);
-    return found != null || serving ? found : refusal(name);
+    return found != null || serving ? found : notReadyMethod(name);
   }
 
-  private static ServerMethodDefinition<InputStream, InputStream> refusal(String name) {
+  private static ServerMethodDefinition<InputStream, InputStream> notReadyMethod(String name) {
     MethodDescriptor<InputStream, InputStream> method =
         MethodDescriptor.<InputStream, InputStream>newBuilder()
             .setType(MethodDescriptor.MethodType.UNKNOWN)
             .setFullMethodName(name)
-            .setRequestMarshaller(new Unread())
-            .setResponseMarshaller(new Unread())
+            .setRequestMarshaller(new DiscardingMarshaller())
+            .setResponseMarshaller(new DiscardingMarshaller())
             .build();
     return ServerMethodDefinition.create(
         method,
         (call, headers) -> {
-          call.close(NOT_YET, new Metadata());
+          call.close(NOT_READY, new Metadata());
           return new ServerCall.Listener<>() {};
         });
   }
 
   /** Ignores the messages of a refused call. */
-  private static final class Unread implements MethodDescriptor.Marshaller<InputStream> {
+  private static final class DiscardingMarshaller implements MethodDescriptor.Marshaller<InputStream> {
     @Override
     public InputStream stream(InputStream value) {
       return value;

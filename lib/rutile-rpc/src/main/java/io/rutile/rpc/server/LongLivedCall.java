@@ -32,10 +32,10 @@ public final class LongLivedCall<R> {
 
   /** Sets the call's cancel handler, so it must be called before the service method returns. */
   public static <R> LongLivedCall<R> open(
-      StreamObserver<R> observer, OpenStreams streams, Status atShutdown) {
+      StreamObserver<R> observer, OpenStreams streams, Status shutdownStatus) {
     LongLivedCall<R> opened = new LongLivedCall<>(observer);
     opened.call.setOnCancelHandler(() -> opened.close(() -> {}));
-    opened.whenEnded(streams.add(() -> opened.end(atShutdown)));
+    opened.whenEnded(streams.add(() -> opened.end(shutdownStatus)));
     return opened;
   }
 

@@ -24,20 +24,20 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     CallMemory memory = CallMemory.current();
-    if (quota.isUsedUp() && !memory.buffers.isPeer()) {
-      call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal()), new Metadata());
+    if (quota.isExhausted() && !memory.buffers.isPeer()) {
+      call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.quotaExceededMessage()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    Responses<Q, R> responses = new Responses<>(call, memory.buffers);
-    return new Requests<>(next.startCall(responses, headers), responses, memory);
+    ReservingCall<Q, R> responses = new ReservingCall<>(call, memory.buffers);
+    return new RequestListener<>(next.startCall(responses, headers), responses, memory);
   }
 
   static <M> int sizeOf(M message, Marshaller<M> marshaller) {
     if (message instanceof MessageLite proto) {
       return proto.getSerializedSize();
     }
-    try (InputStream unread = marshaller.stream(message)) {
-      return unread.available();
+    try (InputStream stream = marshaller.stream(message)) {
+      return stream.available();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -47,12 +47,12 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
    * Makes room for each response before it is serialized. An evicted call sends nothing more, so
    * its client gets an error after an unbroken prefix of the responses. Guarded by {@code this}.
    */
-  private static final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private static final class ReservingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final BufferAccount buffers;
     private boolean unflushed;
     private boolean discarded;
 
-    Responses(ServerCall<Q, R> call, BufferAccount buffers) {
+    ReservingCall(ServerCall<Q, R> call, BufferAccount buffers) {
       super(call);
       this.buffers = buffers;
     }
@@ -66,7 +66,7 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
           unflushed = true;
         }
       } finally {
-        buffers.settle();
+        buffers.releaseReservation();
       }
     }
 
@@ -96,12 +96,12 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
   }
 
   /** Hides a refused message, and all later ones, from the service. */
-  private static final class Requests<Q> extends SimpleForwardingServerCallListener<Q> {
-    private final Responses<Q, ?> call;
+  private static final class RequestListener<Q> extends SimpleForwardingServerCallListener<Q> {
+    private final ReservingCall<Q, ?> call;
     private final CallMemory memory;
-    private boolean refused;
+    private boolean rejected;
 
-    Requests(ServerCall.Listener<Q> service, Responses<Q, ?> call, CallMemory memory) {
+    RequestListener(ServerCall.Listener<Q> service, ReservingCall<Q, ?> call, CallMemory memory) {
       super(service);
       this.call = call;
       this.memory = memory;
@@ -109,26 +109,26 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      Status refusal = memory.refusal();
-      if (refusal == null) {
+      Status rejection = memory.rejection();
+      if (rejection == null) {
         try {
           super.onMessage(message);
         } finally {
           memory.releaseStreamed();
         }
-      } else if (!refused) {
-        refused = true;
+      } else if (!rejected) {
+        rejected = true;
         if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
-          call.close(refusal, new Metadata());
+          call.close(rejection, new Metadata());
         } else {
-          memory.abort.accept(refusal);
+          memory.abort.accept(rejection);
         }
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!refused) {
+      if (!rejected) {
         super.onHalfClose();
       }
     }

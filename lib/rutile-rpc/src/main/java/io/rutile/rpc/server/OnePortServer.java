@@ -63,7 +63,7 @@ public final class OnePortServer implements AutoCloseable {
   private static final int HEAP_BYTES_PER_CALL = 32 << 10;
   private static final int MAX_BODY_BYTES = 8 << 20;
   private static final int MAX_UNROUTED_BODY_BYTES = 4 << 10;
-  private static final long CLOSE_MILLIS = 1_000;
+  private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
 
   private final Server server;
   private final HealthStatusManager health;
@@ -124,7 +124,7 @@ public final class OnePortServer implements AutoCloseable {
     try {
       if (!server.awaitTermination(graceMillis, TimeUnit.MILLISECONDS)) {
         server.shutdownNow();
-        server.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+        server.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -323,7 +323,7 @@ public final class OnePortServer implements AutoCloseable {
               new MemoryQuota(maxCalls),
               Set.copyOf(peerPaths),
               stall,
-              messageBytesMax(limit)),
+              maxMessageBytes(limit)),
           this::beforeGrpc);
     }
 
@@ -352,7 +352,7 @@ public final class OnePortServer implements AutoCloseable {
      * @throws ServerStartException if the address cannot be bound
      */
     public OnePortServer start() {
-      MalformedRequests.install();
+      MalformedRequestLogFilter.install();
       DisconnectLogFilter.install();
       MemoryQuota limit = quota == null ? new MemoryQuota(config.memoryQuotaBytes()) : quota;
       HealthStatusManager health = new HealthStatusManager();
@@ -363,7 +363,7 @@ public final class OnePortServer implements AutoCloseable {
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(ConnectionCalls.TRACERS);
-      limits(builder, limit);
+      configureLimits(builder, limit);
       if (!direct.isEmpty()) {
         builder
             .addStreamTracerFactory(DirectStreams.tracers(Set.copyOf(direct)))
@@ -384,7 +384,7 @@ public final class OnePortServer implements AutoCloseable {
         builder.intercept(interceptor);
       }
       if (tls != null) {
-        checkCallers(builder, tls);
+        addAccessChecks(builder, tls);
       }
       if (config.gzip() != null) {
         builder.intercept(config.gzip());
@@ -397,7 +397,7 @@ public final class OnePortServer implements AutoCloseable {
       return listen(builder.build(), health, limit, late);
     }
 
-    private void checkCallers(NettyServerBuilder builder, TlsIdentity identity) {
+    private void addAccessChecks(NettyServerBuilder builder, TlsIdentity identity) {
       if (access != null) {
         builder.intercept(access).addService(access.describeService(identity));
       }
@@ -422,12 +422,12 @@ public final class OnePortServer implements AutoCloseable {
      * The maximum message size. It may be below the quota, because a message is already on the heap
      * before it can be refused.
      */
-    private int messageBytesMax(MemoryQuota limit) {
+    private int maxMessageBytes(MemoryQuota limit) {
       long maxBytes = Math.min(limit.messageLimitBytes(), limit.limitBytes());
       return Math.clamp(maxBytes, 1, maxRequestBytes);
     }
 
-    private void limits(NettyServerBuilder builder, MemoryQuota limit) {
+    private void configureLimits(NettyServerBuilder builder, MemoryQuota limit) {
       builder
           // An HTTP/1.1 connection never completes gRPC's handshake. The sniffer closes silent
           // connections instead.
@@ -439,7 +439,7 @@ public final class OnePortServer implements AutoCloseable {
           .maxConcurrentCallsPerConnection(config.concurrentStreams())
           .flowControlWindow(config.streamWindowBytes())
           .maxInboundMetadataSize(MAX_METADATA_BYTES)
-          .maxInboundMessageSize(messageBytesMax(limit))
+          .maxInboundMessageSize(maxMessageBytes(limit))
           .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true);
       if (maxReadBytes > 0) {

@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * Thread-safe.
  */
 public final class OpenStreams {
-  private final Set<Runnable> ends = ConcurrentHashMap.newKeySet();
-  private volatile boolean ending;
+  private final Set<Runnable> endCallbacks = ConcurrentHashMap.newKeySet();
+  private volatile boolean stopping;
 
   /**
    * Registers a stream.
@@ -20,21 +20,21 @@ public final class OpenStreams {
    * @return a callback that unregisters the stream, for when it ends on its own
    */
   public Runnable add(Runnable end) {
-    ends.add(end);
-    if (ending) {
+    endCallbacks.add(end);
+    if (stopping) {
       run(end);
     }
-    return () -> ends.remove(end);
+    return () -> endCallbacks.remove(end);
   }
 
   /** Ends all current and future streams. */
   public void end() {
-    ending = true;
-    ends.forEach(this::run);
+    stopping = true;
+    endCallbacks.forEach(this::run);
   }
 
   private void run(Runnable end) {
-    if (ends.remove(end)) {
+    if (endCallbacks.remove(end)) {
       end.run();
     }
   }

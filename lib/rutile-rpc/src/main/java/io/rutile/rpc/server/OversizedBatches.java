@@ -33,7 +33,7 @@ public final class OversizedBatches {
    * The maximum size of a substitute message: enough for about a thousand requests, and well below
    * half of any flow-control window.
    */
-  private static final int SUBSTITUTE_BYTES_MAX = 16 << 10;
+  private static final int MAX_SUBSTITUTE_BYTES = 16 << 10;
 
   /** The overhead of a message with a single request. */
   private static final int ENVELOPE_BYTES = 64;
@@ -60,7 +60,7 @@ public final class OversizedBatches {
   private int prefixBytes;
 
   /** The remaining bytes of the current message. */
-  private long left;
+  private long remainingBytes;
 
   private @Nullable Substitute substitute;
 
@@ -89,20 +89,20 @@ public final class OversizedBatches {
   int filter(ByteBuf in, ByteBuf out) throws InvalidProtocolBufferException {
     int returned = 0;
     while (in.isReadable()) {
-      if (left == 0) {
+      if (remainingBytes == 0) {
         readPrefix(in, out);
         continue;
       }
-      int length = (int) Math.min(left, in.readableBytes());
-      left -= length;
+      int length = (int) Math.min(remainingBytes, in.readableBytes());
+      remainingBytes -= length;
       if (substitute == null) {
         out.writeBytes(in, length);
         continue;
       }
-      substitute.skim(in.readSlice(length));
+      substitute.parse(in.readSlice(length));
       heldBytes += length;
-      int kept = Math.min(heldBytes, SUBSTITUTE_BYTES_MAX);
-      if (left == 0) {
+      int kept = Math.min(heldBytes, MAX_SUBSTITUTE_BYTES);
+      if (remainingBytes == 0) {
         byte[] message = substitute.finish(kept);
         out.writeByte(0).writeInt(message.length).writeBytes(message);
         substitute = null;
@@ -120,11 +120,11 @@ public final class OversizedBatches {
     prefix = prefix << 8 | in.readUnsignedByte();
     if (++prefixBytes == PREFIX_BYTES) {
       int flags = (int) (prefix >>> 32);
-      left = prefix & 0xFFFF_FFFFL;
-      if (flags == 0 && left > limitBytes) {
+      remainingBytes = prefix & 0xFFFF_FFFFL;
+      if (flags == 0 && remainingBytes > limitBytes) {
         substitute = new Substitute();
       } else {
-        out.writeByte(flags).writeInt((int) left);
+        out.writeByte(flags).writeInt((int) remainingBytes);
       }
       prefix = 0;
       prefixBytes = 0;
@@ -132,7 +132,7 @@ public final class OversizedBatches {
   }
 
   /** The meaning of the next varint in a discarded message. */
-  private enum Next {
+  private enum ParseState {
     TAG,
     VALUE,
     LENGTH,
@@ -145,33 +145,33 @@ public final class OversizedBatches {
    */
   private final class Substitute {
     private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
-    private Next next = Next.TAG;
+    private ParseState state = ParseState.TAG;
     private long varint;
     private int varintBytes;
     private int tag;
     private long requestBytes;
 
     /** The rest of the current field's contents. */
-    private long fieldLeft;
+    private long remainingFieldBytes;
 
-    void skim(ByteBuf in) throws InvalidProtocolBufferException {
+    void parse(ByteBuf in) throws InvalidProtocolBufferException {
       while (in.isReadable()) {
-        if (fieldLeft == 0) {
+        if (remainingFieldBytes == 0) {
           readVarintByte(in.readByte());
         } else if (isIds()) {
           kept.write(in.readByte());
-          fieldLeft--;
+          remainingFieldBytes--;
         } else {
-          int skipped = (int) Math.min(fieldLeft, in.readableBytes());
+          int skipped = (int) Math.min(remainingFieldBytes, in.readableBytes());
           in.skipBytes(skipped);
-          fieldLeft -= skipped;
+          remainingFieldBytes -= skipped;
         }
-        require(kept.size() <= SUBSTITUTE_BYTES_MAX);
+        require(kept.size() <= MAX_SUBSTITUTE_BYTES);
       }
     }
 
     byte[] finish(int maxBytes) throws InvalidProtocolBufferException {
-      require(next == Next.TAG && varintBytes == 0 && fieldLeft == 0 && kept.size() <= maxBytes);
+      require(state == ParseState.TAG && varintBytes == 0 && remainingFieldBytes == 0 && kept.size() <= maxBytes);
       return kept.toByteArray();
     }
 
@@ -183,47 +183,47 @@ public final class OversizedBatches {
       require(varintBytes < 10);
       varint |= (b & 0x7FL) << (7 * varintBytes++);
       if (b >= 0) {
-        next = onVarint(varint);
+        state = onVarint(varint);
         varint = 0;
         varintBytes = 0;
-        require(fieldLeft >= 0);
+        require(remainingFieldBytes >= 0);
       }
     }
 
-    private Next onVarint(long value) throws InvalidProtocolBufferException {
-      return switch (next) {
+    private ParseState onVarint(long value) throws InvalidProtocolBufferException {
+      return switch (state) {
         case TAG -> {
           tag = (int) value;
           int type = WireFormat.getTagWireType(tag);
           require(
               type == WireFormat.WIRETYPE_VARINT || type == WireFormat.WIRETYPE_LENGTH_DELIMITED);
-          yield type == WireFormat.WIRETYPE_VARINT ? Next.VALUE : Next.LENGTH;
+          yield type == WireFormat.WIRETYPE_VARINT ? ParseState.VALUE : ParseState.LENGTH;
         }
         case VALUE -> {
           keepIfIds(value);
-          yield Next.TAG;
+          yield ParseState.TAG;
         }
         case LENGTH -> onLength(value);
         case COMMAND -> {
           keepStub(WireFormat.getTagFieldNumber((int) value));
-          fieldLeft = requestBytes - varintBytes;
-          yield Next.TAG;
+          remainingFieldBytes = requestBytes - varintBytes;
+          yield ParseState.TAG;
         }
       };
     }
 
-    private Next onLength(long length) {
+    private ParseState onLength(long length) {
       if (WireFormat.getTagFieldNumber(tag) != BatchCommandsRequest.REQUESTS_FIELD_NUMBER) {
         keepIfIds(length);
-        fieldLeft = length;
-        return Next.TAG;
+        remainingFieldBytes = length;
+        return ParseState.TAG;
       }
       requestBytes = length;
       if (length == 0) {
         keepStub(0);
-        return Next.TAG;
+        return ParseState.TAG;
       }
-      return Next.COMMAND;
+      return ParseState.COMMAND;
     }
 
     private void keepIfIds(long value) {
@@ -255,10 +255,10 @@ public final class OversizedBatches {
   }
 
   private static void writeVarint(ByteArrayOutputStream out, long value) {
-    long rest = value;
-    for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
-      out.write((int) rest | 0x80);
+    long remaining = value;
+    for (; (remaining & ~0x7FL) != 0; remaining >>>= 7) {
+      out.write((int) remaining | 0x80);
     }
-    out.write((int) rest);
+    out.write((int) remaining);
   }
 }

@@ -25,9 +25,9 @@ final class PeerNameInterceptor implements ServerInterceptor {
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     String behindGateway = headers.get(CallerChain.GATEWAY_CALLER);
     if (session == null
-        || !PeerNames.admitted(session, allowedNames)
+        || !PeerNames.isAllowed(session, allowedNames)
         || (behindGateway != null
-            && !PeerNames.admitted(CallerChain.parse(behindGateway), allowedNames))) {
+            && !PeerNames.isAllowed(CallerChain.parse(behindGateway), allowedNames))) {
       call.close(
           Status.PERMISSION_DENIED.withDescription(
               "the name in the client certificate is not allowed by this server"),

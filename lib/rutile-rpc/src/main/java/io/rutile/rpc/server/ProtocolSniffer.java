@@ -29,43 +29,43 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>gRPC fires its negotiation event before any byte arrives. The event is held until the protocol
  * is known, then passed to gRPC's own handler, which would close the connection without it. A peer
- * that sends nothing is disconnected after {@link #SILENCE_SECONDS}.
+ * that sends nothing is disconnected after {@link #FIRST_BYTES_TIMEOUT_SECONDS}.
  *
  * <p>Owned by: the connection's event loop.
  */
 final class ProtocolSniffer extends ByteToMessageDecoder {
-  static final int SILENCE_SECONDS = 30;
+  static final int FIRST_BYTES_TIMEOUT_SECONDS = 30;
   private static final int SNIFFED_BYTES = 3;
 
   private final GrpcHttp2ConnectionHandler grpc;
-  private final OnePortNegotiator port;
+  private final OnePortNegotiator negotiator;
   private @Nullable BufferAccount account;
-  private @Nullable ProtocolNegotiationEvent held;
-  private @Nullable Future<?> silence;
+  private @Nullable ProtocolNegotiationEvent pendingEvent;
+  private @Nullable Future<?> timeout;
 
-  ProtocolSniffer(GrpcHttp2ConnectionHandler grpc, OnePortNegotiator port) {
+  ProtocolSniffer(GrpcHttp2ConnectionHandler grpc, OnePortNegotiator negotiator) {
     this.grpc = grpc;
-    this.port = port;
+    this.negotiator = negotiator;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     // A racy read of one int is fine: it only affects which connection is evicted.
-    port.limit().admit(ctx.channel(), () -> grpc.connection().numActiveStreams() > 0);
-    account = port.buffers().open(ctx.channel());
-    TlsIdentity tls = port.tls();
+    negotiator.limit().admit(ctx.channel(), () -> grpc.connection().numActiveStreams() > 0);
+    account = negotiator.buffers().open(ctx.channel());
+    TlsIdentity tls = negotiator.tls();
     if (tls != null) {
       SslHandler handler = new SslHandler(tls.serverContext().newEngine(ctx.alloc()));
       handler.setDiscardAfterReads(1); // keeps its buffer small
       ctx.pipeline().addBefore(ctx.name(), null, handler);
     }
-    silence = ctx.executor().schedule(() -> ctx.close(), SILENCE_SECONDS, TimeUnit.SECONDS);
+    timeout = ctx.executor().schedule(() -> ctx.close(), FIRST_BYTES_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
     if (event instanceof ProtocolNegotiationEvent negotiation) {
-      held = negotiation;
+      pendingEvent = negotiation;
     } else if (event instanceof SslHandshakeCompletionEvent handshake) {
       if (!handshake.isSuccess()) {
         ctx.close();
@@ -80,23 +80,23 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     if (in.readableBytes() < SNIFFED_BYTES) {
       return;
     }
-    int at = in.readerIndex();
-    boolean http2 = in.getByte(at) == 'P' && in.getByte(at + 1) == 'R' && in.getByte(at + 2) == 'I';
-    if (silence != null) {
-      silence.cancel(false);
+    int start = in.readerIndex();
+    boolean http2 = in.getByte(start) == 'P' && in.getByte(start + 1) == 'R' && in.getByte(start + 2) == 'I';
+    if (timeout != null) {
+      timeout.cancel(false);
     }
     if (http2) {
-      toGrpc(ctx);
+      switchToGrpc(ctx);
     } else {
-      toHttp(ctx);
+      switchToHttp(ctx);
     }
     ctx.pipeline().remove(this);
   }
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext ctx) {
-    if (silence != null) {
-      silence.cancel(false);
+    if (timeout != null) {
+      timeout.cancel(false);
     }
   }
 
@@ -105,8 +105,8 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     ctx.close();
   }
 
-  private void toGrpc(ChannelHandlerContext ctx) {
-    ProtocolNegotiationEvent event = held;
+  private void switchToGrpc(ChannelHandlerContext ctx) {
+    ProtocolNegotiationEvent event = pendingEvent;
     if (event == null) {
       throw new IllegalStateException("received data before protocol negotiation started");
     }
@@ -123,16 +123,16 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     event = InternalProtocolNegotiationEvent.withAttributes(event, attributes.build());
     ctx.pipeline()
         .addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
-    new ConnectionCalls(grpc, Objects.requireNonNull(account), port.calls()).install(ctx.channel());
-    port.beforeGrpc()
+    new ConnectionCalls(grpc, Objects.requireNonNull(account), negotiator.calls()).install(ctx.channel());
+    negotiator.beforeGrpc()
         .apply(grpc)
         .forEach(handler -> ctx.pipeline().addAfter(ctx.name(), null, handler));
     ctx.fireUserEventTriggered(event);
   }
 
-  private void toHttp(ChannelHandlerContext ctx) {
+  private void switchToHttp(ChannelHandlerContext ctx) {
 
-    List<ChannelHandler> handlers = port.http().handlers(session(ctx));
+    List<ChannelHandler> handlers = negotiator.http().handlers(session(ctx));
     for (ChannelHandler handler : handlers.reversed()) {
       ctx.pipeline().addAfter(ctx.name(), null, handler);
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param streamed whether the call has many requests, of which only large ones are reserved
  */
-record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
+record ReservingMarshaller<Q>(PrototypeMarshaller<Q> delegate, boolean streamed)
     implements PrototypeMarshaller<Q> {
   private static final int INFLATE_BYTES = 64 << 10;
 
@@ -40,11 +40,11 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     var descriptor = method.getMethodDescriptor();
     boolean streamed = descriptor.getType() == MethodType.BIDI_STREAMING;
     if ((streamed || descriptor.getType().clientSendsOneMessage())
-        && descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> plain
-        && plain.getMessagePrototype() instanceof Message) {
+        && descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> delegate
+        && delegate.getMessagePrototype() instanceof Message) {
       return ServerMethodDefinition.create(
           descriptor.toBuilder(
-                  new ReservingMarshaller<>(plain, streamed), descriptor.getResponseMarshaller())
+                  new ReservingMarshaller<>(delegate, streamed), descriptor.getResponseMarshaller())
               .setSchemaDescriptor(descriptor.getSchemaDescriptor())
               .build(),
           method.getServerCallHandler());
@@ -56,12 +56,12 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
   public Q parse(InputStream stream) {
     CallMemory memory = CallMemory.current();
     try {
-      if (stream instanceof KnownLength && stream.available() < DecodedSize.SCANNED_FROM_BYTES) {
+      if (stream instanceof KnownLength && stream.available() < DecodedSize.MIN_SCANNED_BYTES) {
         return streamed || memory.reserveDecoded(DecodedSize.ofSmall(stream.available()))
-            ? plain.parse(stream)
+            ? delegate.parse(stream)
             : getMessagePrototype();
       }
-      return memory.refusal() == null ? parseLarge(stream, memory) : getMessagePrototype();
+      return memory.rejection() == null ? parseLarge(stream, memory) : getMessagePrototype();
     } catch (IOException e) {
       throw Status.INTERNAL
           .withDescription("Invalid protobuf byte sequence")
@@ -101,9 +101,9 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       throws IOException {
     ByteString message = ByteString.EMPTY;
     do {
-      byte[] part = stream.readNBytes(INFLATE_BYTES);
-      message = message.concat(ByteString.copyFrom(part));
-      if (part.length < INFLATE_BYTES) {
+      byte[] chunk = stream.readNBytes(INFLATE_BYTES);
+      message = message.concat(ByteString.copyFrom(chunk));
+      if (chunk.length < INFLATE_BYTES) {
         return message.toByteArray();
       }
     } while (memory.reserveEncoded(INFLATE_BYTES));
@@ -114,8 +114,8 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       throws InvalidProtocolBufferException {
     Message prototype = (Message) getMessagePrototype();
     long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
-    boolean free = streamed && encoded.length < DecodedSize.SCANNED_FROM_BYTES;
-    if (!free && !memory.reserveDecoded(size)) {
+    boolean exempt = streamed && encoded.length < DecodedSize.MIN_SCANNED_BYTES;
+    if (!exempt && !memory.reserveDecoded(size)) {
       return null;
     }
     return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));
@@ -123,16 +123,16 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
 
   @Override
   public InputStream stream(Q request) {
-    return plain.stream(request);
+    return delegate.stream(request);
   }
 
   @Override
   public Q getMessagePrototype() {
-    return Objects.requireNonNull(plain.getMessagePrototype());
+    return Objects.requireNonNull(delegate.getMessagePrototype());
   }
 
   @Override
   public Class<Q> getMessageClass() {
-    return plain.getMessageClass();
+    return delegate.getMessageClass();
   }
 }

@@ -61,7 +61,7 @@ public final class ResponseLimit implements ServerInterceptor {
   }
 
   private final class LimitedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private @Nullable Status refusal;
+    private @Nullable Status rejection;
 
     LimitedCall(ServerCall<Q, R> call) {
       super(call);
@@ -74,12 +74,12 @@ public final class ResponseLimit implements ServerInterceptor {
         super.sendMessage(message);
         return;
       }
-      refusal = sendIfItFits(bytes, () -> super.sendMessage(message));
+      rejection = sendIfItFits(bytes, () -> super.sendMessage(message));
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-      super.close(refusal == null ? status : refusal, trailers);
+      super.close(rejection == null ? status : rejection, trailers);
     }
   }
 }

@@ -35,22 +35,22 @@ public final class ResponseQueue<R extends MessageLite> {
   private static final MemoryQuota UNSENT = new MemoryQuota(Share.REQUESTS.bytes());
 
   private final ServerCallStreamObserver<R> out;
-  private final Status overflow;
+  private final Status overflowStatus;
   private final Queue<R> queue = new ArrayDeque<>();
   private long bytes;
   private long unsentBytes;
   private volatile Runnable onClosed = () -> {};
-  private @Nullable Status end;
+  private @Nullable Status endStatus;
   private boolean closed;
 
   /**
    * Must be called before the service method returns.
    *
-   * @param overflow the status that ends the stream if the client falls too far behind
+   * @param overflowStatus the status that ends the stream if the client falls too far behind
    */
-  public ResponseQueue(ServerCallStreamObserver<R> out, Status overflow) {
+  public ResponseQueue(ServerCallStreamObserver<R> out, Status overflowStatus) {
     this.out = out;
-    this.overflow = overflow;
+    this.overflowStatus = overflowStatus;
     out.setOnReadyHandler(this::drain);
     out.setOnCancelHandler(this::release);
     out.setOnCloseHandler(this::release);
@@ -74,7 +74,7 @@ public final class ResponseQueue<R extends MessageLite> {
   }
 
   private void abandon() {
-    end = overflow;
+    endStatus = overflowStatus;
     queue.clear();
     QUEUED.release(bytes);
     bytes = 0;
@@ -87,12 +87,12 @@ public final class ResponseQueue<R extends MessageLite> {
 
   /** Queues a response; false if the stream is ending and takes no more. */
   public synchronized boolean offer(R response) {
-    boolean waits = !queue.isEmpty() || !out.isReady();
-    boolean noRoom = waits && QUEUED.isUsedUp() && bytes + weight(response) > RESERVED_BYTES;
-    if (end == null && (bytes >= MAX_BYTES || noRoom)) {
-      end = overflow;
+    boolean mustQueue = !queue.isEmpty() || !out.isReady();
+    boolean noRoom = mustQueue && QUEUED.isExhausted() && bytes + weight(response) > RESERVED_BYTES;
+    if (endStatus == null && (bytes >= MAX_BYTES || noRoom)) {
+      endStatus = overflowStatus;
     }
-    boolean accepted = end == null && !out.isCancelled();
+    boolean accepted = endStatus == null && !out.isCancelled();
     if (accepted) {
       queue.add(response);
       bytes += weight(response);
@@ -104,8 +104,8 @@ public final class ResponseQueue<R extends MessageLite> {
 
   /** Ends the stream normally once the queued responses are sent. */
   public synchronized void complete() {
-    if (end == null) {
-      end = Status.OK;
+    if (endStatus == null) {
+      endStatus = Status.OK;
     }
     drain();
   }
@@ -118,7 +118,7 @@ public final class ResponseQueue<R extends MessageLite> {
         break;
       }
       long weight = weight(response);
-      if (weight > RESERVED_BYTES && UNSENT.isUsedUp()) {
+      if (weight > RESERVED_BYTES && UNSENT.isExhausted()) {
         abandon();
         break;
       }
@@ -128,12 +128,12 @@ public final class ResponseQueue<R extends MessageLite> {
       UNSENT.charge(weight);
       out.onNext(response);
     }
-    if (queue.isEmpty() && end != null && !closed) {
+    if (queue.isEmpty() && endStatus != null && !closed) {
       closed = true;
-      if (end.isOk()) {
+      if (endStatus.isOk()) {
         out.onCompleted();
       } else {
-        out.onError(end.asRuntimeException());
+        out.onError(endStatus.asRuntimeException());
       }
     }
   }

@@ -24,7 +24,7 @@ public final class StreamLimit {
    * The minimum window size assumed for a stream, because its SST writers do not shrink with the
    * window.
    */
-  private static final long WINDOW_BYTES_MIN = 2 << 20;
+  private static final long MIN_WINDOW_BYTES = 2 << 20;
 
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
@@ -35,16 +35,16 @@ public final class StreamLimit {
 
   private final Set<Holder> holders = ConcurrentHashMap.newKeySet();
   private final Clock clock;
-  private final int streamsMax;
-  private final Semaphore free;
+  private final int maxStreams;
+  private final Semaphore slots;
   private final MemoryQuota retained;
 
   StreamLimit(long directBytes, int windowBytes, Clock clock) {
     this.clock = clock;
     // Add a quarter for the allocator's rounding and for the message that is being received.
-    long streamBytes = Math.max(windowBytes, WINDOW_BYTES_MIN) / 4 * 5;
-    this.streamsMax = Math.clamp(directBytes / 8 * 3 / streamBytes, 1, Integer.MAX_VALUE);
-    this.free = new Semaphore(streamsMax);
+    long streamBytes = Math.max(windowBytes, MIN_WINDOW_BYTES) / 4 * 5;
+    this.maxStreams = Math.clamp(directBytes / 8 * 3 / streamBytes, 1, Integer.MAX_VALUE);
+    this.slots = new Semaphore(maxStreams);
     this.retained = new MemoryQuota(directBytes / 8 * 3);
   }
 
@@ -58,7 +58,7 @@ public final class StreamLimit {
   }
 
   boolean tryAcquire(Holder stream) {
-    if (!evictUntil(free::tryAcquire)) {
+    if (!evictUntil(slots::tryAcquire)) {
       return false;
     }
     holders.add(stream);
@@ -84,17 +84,17 @@ public final class StreamLimit {
   void release(Holder stream, long retainedBytes) {
     holders.remove(stream);
     retained.release(retainedBytes);
-    free.release();
+    slots.release();
   }
 
   int available() {
-    return free.availablePermits();
+    return slots.availablePermits();
   }
 
-  Status refusal() {
+  Status limitExceededStatus() {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "too many import streams: the store has memory for "
-            + streamsMax
+            + maxStreams
             + " at a time (memory-usage-limit); retry later or lower the import concurrency");
   }
 }

@@ -43,7 +43,7 @@ public final class UnsentResponses {
   }
 
   public void charge(long bytes) {
-    if (callBytes.getAndAccumulate(bytes, (now, more) -> now == ENDED ? ENDED : now + more)
+    if (callBytes.getAndAccumulate(bytes, (current, delta) -> current == ENDED ? ENDED : current + delta)
         != ENDED) {
       connectionBytes.addAndGet(bytes);
       quota.charge(bytes);

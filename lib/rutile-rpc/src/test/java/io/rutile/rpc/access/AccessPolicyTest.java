@@ -61,7 +61,7 @@ class AccessPolicyTest {
 
   @Test
   void aServerWithoutAPolicyAllowsOnlyHealthChecks() {
-    AccessControl control = new AccessControl(Clock.system(), RequestFilter.REFUSE_ALL);
+    AccessControl control = new AccessControl(Clock.system(), RequestFilter.REJECT_ALL);
     Caller caller = control.caller(List.of("store"));
     caller.require(Right.ANYONE, "health");
     assertThatExceptionOfType(AccessDeniedException.class)

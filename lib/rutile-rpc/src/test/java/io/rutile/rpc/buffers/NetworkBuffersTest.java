@@ -113,7 +113,7 @@ class NetworkBuffersTest {
     call.reserve(3 * MB);
     ByteBuf compressed = call.buffer(MB);
     assertThat(buffers.usedBytes()).isEqualTo(3 * MB);
-    call.settle();
+    call.releaseReservation();
     assertThat(buffers.usedBytes()).isEqualTo(MB);
     compressed.release();
     assertThat(buffers.usedBytes()).isZero();

@@ -15,7 +15,7 @@ class MetadataCopyTest {
         new MetadataCopy(
             7,
             1,
-            new MetadataCopy.Seen(2, 3, 4, 5, 6),
+            new MetadataCopy.Observation(2, 3, 4, 5, 6),
             Policy.newBuilder().setEnabled(true).setVersion(9).build(),
             Map.of(MetadataCopy.CLUSTER_SCOPE, 10L),
             Map.of("/pd/7/config", ByteString.copyFromUtf8("{}")));

@@ -88,7 +88,7 @@ class DirectStreamTest {
 
     Echo(StreamObserver<BytesValue> call) {
       this.call = call;
-      direct.receiveWith(this::receive);
+      direct.setReceiver(this::receive);
     }
 
     private boolean receive(byte[] message) {

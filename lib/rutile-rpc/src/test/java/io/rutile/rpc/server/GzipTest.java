@@ -85,7 +85,7 @@ class GzipTest {
                 "server.grpc-compression-type",
                 "gzip",
                 "server.grpc-min-message-size-to-compress",
-                responses.fromBytes());
+                responses.minMessageBytes());
     GrpcServerConfig config = ConfigRecords.with(GrpcServerConfig.defaults(), compression);
     try (OnePortServer server = OnePortServer.builder().config(config).service(service).start();
         ChannelPool channels = new ChannelPool(options)) {

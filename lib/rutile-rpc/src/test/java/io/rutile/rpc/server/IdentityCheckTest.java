@@ -36,13 +36,13 @@ class IdentityCheckTest {
           .isEqualTo(ServingStatus.SERVING);
       Channel channel = pool.channel(new ServerTarget(7, 1, address));
       assertThatThrownBy(() -> call(channel))
-          .matches(WrongServerException::caused)
+          .matches(WrongServerException::isCauseOf)
           .hasMessageStartingWith("UNAVAILABLE: " + kind + " ID mismatch");
 
       ip = "127.0.0.2";
 
       await()
-          .ignoreExceptionsMatching(WrongServerException::caused)
+          .ignoreExceptionsMatching(WrongServerException::isCauseOf)
           .until(() -> call(channel) == ServingStatus.SERVING);
     }
   }

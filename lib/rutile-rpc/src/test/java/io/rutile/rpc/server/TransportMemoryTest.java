@@ -230,7 +230,7 @@ class TransportMemoryTest {
       Call client = new Call(connect(), 11);
       awaitMegabytes(11);
       ManagedChannel peer = connect(raft);
-      for (int i = 0; i <= ConnectionCalls.FREE_CALLS; i++) {
+      for (int i = 0; i <= ConnectionCalls.UNCOUNTED_CALLS; i++) {
         Call stream = new Call(peer, i == 0 ? 15 * MB : 1);
         stream.grpc.request(1);
         assertThat(stream.responseBytes.take()).isEqualTo(i == 0 ? 15 * MB : 1);
@@ -305,7 +305,7 @@ class TransportMemoryTest {
   void oneConnectionMayUseOnlyHalfOfTheCallLimit() throws Exception {
     ManagedChannel greedy = connect();
     List<Call> open = new ArrayList<>();
-    for (int i = 0; i < ConnectionCalls.FREE_CALLS + 16; i++) {
+    for (int i = 0; i < ConnectionCalls.UNCOUNTED_CALLS + 16; i++) {
       open.add(new Call(greedy, 0));
       open.getLast().accepted.get();
     }

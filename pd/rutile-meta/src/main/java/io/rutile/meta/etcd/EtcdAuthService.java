@@ -27,6 +27,6 @@ public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> out) {
-    out.onError(EtcdNode.precondition("authentication is not enabled"));
+    out.onError(EtcdNode.failedPrecondition("authentication is not enabled"));
   }
 }

@@ -28,7 +28,7 @@ import java.util.List;
  */
 public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
   /** The limit on one member's URLs in total, since member records are outside the space quota. */
-  private static final int URL_CHARS_MAX = 4 << 10;
+  private static final int MAX_URL_CHARS = 4 << 10;
 
   private final EtcdNode node;
   private final Clock clock;
@@ -42,7 +42,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
     return node.store();
   }
 
-  private Member describe(MemberRecord record) {
+  private Member toMember(MemberRecord record) {
     return Member.newBuilder()
         .setID(record.getId())
         .setName(record.getName())
@@ -54,9 +54,9 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
 
   private static void checkUrls(List<String> urls) {
     if (urls.isEmpty()
-        || urls.stream().mapToLong(String::length).sum() > URL_CHARS_MAX
+        || urls.stream().mapToLong(String::length).sum() > MAX_URL_CHARS
         || !urls.stream().allMatch(EtcdClusterService::isUrl)) {
-      throw EtcdNode.invalid("given member URLs are invalid");
+      throw EtcdNode.invalidArgument("given member URLs are invalid");
     }
   }
 
@@ -69,7 +69,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private List<Member> members() {
-    return store().members().stream().map(this::describe).toList();
+    return store().members().stream().map(this::toMember).toList();
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
         out,
         () -> {
           if (request.getLinearizable()) {
-            node.barrier();
+            node.awaitReadBarrier();
           }
           return MemberListResponse.newBuilder()
               .setHeader(node.header())
@@ -95,13 +95,13 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
           checkUrls(request.getPeerURLsList());
           MemberRecord added =
               MemberRecord.newBuilder()
-                  .setId(MemberIds.joining(request.getPeerURLsList(), clock.wallMillis()))
+                  .setId(MemberIds.forJoiningMember(request.getPeerURLsList(), clock.wallMillis()))
                   .addAllPeerUrls(request.getPeerURLsList())
                   .build();
           MetaKv.await(store().addMember(added));
           return MemberAddResponse.newBuilder()
               .setHeader(node.header())
-              .setMember(describe(added))
+              .setMember(toMember(added))
               .addAllMembers(members())
               .build();
         });
@@ -130,14 +130,14 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
               .filter(member -> member.getId() != request.getID())
               .flatMap(member -> member.getPeerUrlsList().stream())
               .anyMatch(request.getPeerURLsList()::contains)) {
-            throw EtcdNode.precondition("Peer URLs already exists");
+            throw EtcdNode.failedPrecondition("Peer URLs already exists");
           }
-          MemberRecord.Builder changed = MemberRecord.newBuilder().setId(request.getID());
+          MemberRecord.Builder updated = MemberRecord.newBuilder().setId(request.getID());
           store().members().stream()
               .filter(member -> member.getId() == request.getID())
-              .forEach(changed::mergeFrom);
-          changed.clearPeerUrls().addAllPeerUrls(request.getPeerURLsList());
-          MetaKv.await(store().updateMember(changed.build()));
+              .forEach(updated::mergeFrom);
+          updated.clearPeerUrls().addAllPeerUrls(request.getPeerURLsList());
+          MetaKv.await(store().updateMember(updated.build()));
           return MemberUpdateResponse.newBuilder()
               .setHeader(node.header())
               .addAllMembers(members())
@@ -153,7 +153,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
         out,
         () -> {
           if (!store().isVoter(request.getID())) {
-            throw EtcdNode.precondition(
+            throw EtcdNode.failedPrecondition(
                 "can only promote a learner member which is in sync with leader");
           }
           return MemberPromoteResponse.newBuilder()

@@ -29,13 +29,13 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
     try {
       TxnCheck.check(request);
       if (!request.getSerializable()) {
-        node.barrier();
+        node.awaitReadBarrier();
       }
     } catch (RuntimeException e) {
-      out.onError(EtcdNode.status(e));
+      out.onError(EtcdNode.toStatus(e));
       return;
     }
-    Scans.runIf(!request.getRangeEnd().isEmpty(), () -> EtcdNode.reply(out, () -> read(request)));
+    ScanLimiter.runLimitedIf(!request.getRangeEnd().isEmpty(), () -> EtcdNode.reply(out, () -> read(request)));
   }
 
   private RangeResponse read(RangeRequest request) {
@@ -49,8 +49,8 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
         out,
         () -> {
           TxnCheck.check(request);
-          ResponseOp done = single(RequestOp.newBuilder().setRequestPut(request).build());
-          PutResponse put = done.getResponsePut();
+          ResponseOp response = commitSingleOp(RequestOp.newBuilder().setRequestPut(request).build());
+          PutResponse put = response.getResponsePut();
           return put.toBuilder().setHeader(node.header(put.getHeader())).build();
         });
   }
@@ -72,7 +72,7 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
         });
   }
 
-  private ResponseOp single(RequestOp op) {
+  private ResponseOp commitSingleOp(RequestOp op) {
     return commit(TxnRequest.newBuilder().addSuccess(op).build()).getResponses(0);
   }
 
@@ -86,8 +86,8 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
         out,
         () -> {
           TxnCheck.check(request);
-          TxnResponse done = commit(request);
-          return done.toBuilder().setHeader(node.header(done.getHeader())).build();
+          TxnResponse response = commit(request);
+          return response.toBuilder().setHeader(node.header(response.getHeader())).build();
         });
   }
 

@@ -16,7 +16,7 @@ import io.rutile.proto.etcdserverpb.LeaseRevokeResponse;
 import io.rutile.proto.etcdserverpb.LeaseStatus;
 import io.rutile.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.rutile.proto.etcdserverpb.LeaseTimeToLiveResponse;
-import io.rutile.rpc.server.EachCall;
+import io.rutile.rpc.server.RequestResponseStream;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -25,9 +25,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
   /** The minimum TTL. It is longer than an election, so that a lease survives a leader change. */
-  private static final long TTL_SECONDS_MIN = 5;
+  private static final long MIN_TTL_SECONDS = 5;
 
-  private static final long TTL_SECONDS_MAX = 9_000_000_000L;
+  private static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
   private final EtcdNode node;
   private final AtomicLong nextId;
@@ -45,23 +45,23 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
     EtcdNode.reply(
         out,
         () -> {
-          if (request.getTTL() > TTL_SECONDS_MAX) {
+          if (request.getTTL() > MAX_TTL_SECONDS) {
             throw Status.OUT_OF_RANGE
                 .withDescription("etcdserver: too large lease TTL")
                 .asRuntimeException();
           }
-          LeaseGrantRequest complete =
+          LeaseGrantRequest resolved =
               request.toBuilder()
-                  .setID(request.getID() == 0 ? freshId() : request.getID())
-                  .setTTL(Math.max(request.getTTL(), TTL_SECONDS_MIN))
+                  .setID(request.getID() == 0 ? nextLeaseId() : request.getID())
+                  .setTTL(Math.max(request.getTTL(), MIN_TTL_SECONDS))
                   .build();
-          LeaseGrantResponse granted = MetaKv.await(node.quota().grantLease(complete));
+          LeaseGrantResponse granted = MetaKv.await(node.quota().grantLease(resolved));
           return granted.toBuilder().setHeader(node.header(granted.getHeader())).build();
         });
   }
 
   /** Allocates a lease ID. It is positive, as clients expect. */
-  private long freshId() {
+  private long nextLeaseId() {
     return Math.max(1, nextId.getAndIncrement() & Long.MAX_VALUE);
   }
 
@@ -78,7 +78,7 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> out) {
-    return new EachCall<>(
+    return new RequestResponseStream<>(
         out,
         request -> {
           long ttl = MetaKv.await(node.store().keepLeaseAlive(request.getID()));
@@ -88,7 +88,7 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
               .setTTL(ttl)
               .build();
         },
-        EtcdNode::status);
+        EtcdNode::toStatus);
   }
 
   @Override

@@ -18,8 +18,8 @@ public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImp
   /** The etcd version that this API emulates. Clients enable features by it. */
   static final String VERSION = "3.5.15";
 
-  private static final long MOVE_NANOS_MAX = 5_000_000_000L;
-  private static final long MOVE_POLL_NANOS = 5_000_000L;
+  private static final long TRANSFER_TIMEOUT_NANOS = 5_000_000_000L;
+  private static final long TRANSFER_POLL_NANOS = 5_000_000L;
 
   private final EtcdNode node;
   private final Clock clock;
@@ -68,7 +68,7 @@ public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImp
                 .withDescription("etcdserver: activating alarms is not supported")
                 .asRuntimeException();
           }
-          node.barrier();
+          node.awaitReadBarrier();
           return AlarmResponse.newBuilder().setHeader(node.header()).build();
         });
   }
@@ -79,18 +79,18 @@ public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImp
         out,
         () -> {
           if (node.store().leadership().leaderId() != node.memberId()) {
-            throw EtcdNode.precondition("not leader");
+            throw EtcdNode.failedPrecondition("not leader");
           }
           if (!node.store().isVoter(request.getTargetID())) {
-            throw EtcdNode.precondition("bad leader transferee");
+            throw EtcdNode.failedPrecondition("bad leader transferee");
           }
-          move(request.getTargetID());
+          transferLeadership(request.getTargetID());
           return MoveLeaderResponse.newBuilder().setHeader(node.header()).build();
         });
   }
 
-  private void move(long target) {
-    long deadline = clock.monotonicNanos() + MOVE_NANOS_MAX;
+  private void transferLeadership(long target) {
+    long deadline = clock.monotonicNanos() + TRANSFER_TIMEOUT_NANOS;
     node.store().transferLeadership(target);
     while (node.store().leadership().leaderId() != target) {
       if (clock.monotonicNanos() - deadline >= 0) {
@@ -98,7 +98,7 @@ public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImp
             .withDescription("etcdserver: request timed out, leader transfer took too long")
             .asRuntimeException();
       }
-      LockSupport.parkNanos(MOVE_POLL_NANOS);
+      LockSupport.parkNanos(TRANSFER_POLL_NANOS);
     }
   }
 }

@@ -66,7 +66,7 @@ public final class EtcdNode {
   }
 
   /** Returns the leader, or null if it is this member or unknown. */
-  @Nullable MemberRecord otherLeader() {
+  @Nullable MemberRecord remoteLeader() {
     long leader = store.leadership().leaderId();
     if (leader == memberId) {
       return null;
@@ -80,41 +80,41 @@ public final class EtcdNode {
   }
 
   /** Waits until local reads see every write acknowledged so far. */
-  void barrier() {
+  void awaitReadBarrier() {
     MetaKv.awaitBarrier(store);
   }
 
   /** Runs a call that may block, and sends its response or its failure as etcd's status. */
   static <R> void reply(StreamObserver<R> out, Supplier<R> call) {
-    UnaryReply.send(out, call, EtcdNode::status);
+    UnaryReply.send(out, call, EtcdNode::toStatus);
   }
 
   /** Answers a linearizable read. A scan takes its permit only after the read barrier. */
   <R> void read(StreamObserver<R> out, boolean scan, Supplier<R> call) {
     try {
-      barrier();
+      awaitReadBarrier();
     } catch (RuntimeException e) {
-      out.onError(status(e));
+      out.onError(toStatus(e));
       return;
     }
-    Scans.runIf(scan, () -> reply(out, call));
+    ScanLimiter.runLimitedIf(scan, () -> reply(out, call));
   }
 
-  static StatusRuntimeException invalid(String text) {
+  static StatusRuntimeException invalidArgument(String text) {
     return Status.INVALID_ARGUMENT.withDescription("etcdserver: " + text).asRuntimeException();
   }
 
-  static StatusRuntimeException precondition(String text) {
+  static StatusRuntimeException failedPrecondition(String text) {
     return Status.FAILED_PRECONDITION.withDescription("etcdserver: " + text).asRuntimeException();
   }
 
-  static StatusRuntimeException status(Throwable failure) {
+  static StatusRuntimeException toStatus(Throwable failure) {
     return switch (failure) {
       case StatusRuntimeException status -> status;
-      case CompletionException waited when waited.getCause() != null -> status(waited.getCause());
-      case MetaStoreException refused -> {
+      case CompletionException wrapper when wrapper.getCause() != null -> toStatus(wrapper.getCause());
+      case MetaStoreException storeError -> {
         Status.Code code =
-            switch (refused.kind()) {
+            switch (storeError.kind()) {
               case NOT_LEADER, UNKNOWN_OUTCOME, BUSY, CLOSED -> Status.Code.UNAVAILABLE;
               case COMPACTED, FUTURE_REVISION -> Status.Code.OUT_OF_RANGE;
               case TOO_MANY_REQUESTS, NO_SPACE -> Status.Code.RESOURCE_EXHAUSTED;
@@ -122,8 +122,8 @@ public final class EtcdNode {
               case LEASE_EXISTS, MEMBER, REMOVED -> Status.Code.FAILED_PRECONDITION;
               case INVALID, KEY_NOT_FOUND -> Status.Code.INVALID_ARGUMENT;
             };
-        boolean full = refused.kind() == MetaStoreException.Kind.NO_SPACE;
-        String text = full ? SpaceQuota.NO_SPACE : refused.getMessage();
+        boolean full = storeError.kind() == MetaStoreException.Kind.NO_SPACE;
+        String text = full ? SpaceQuota.NO_SPACE : storeError.getMessage();
         yield Status.fromCode(code).withDescription(text).asRuntimeException();
       }
       default ->

@@ -43,10 +43,10 @@ public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncS
 
   @Override
   public ServerServiceDefinition bindService() {
-    return ServerInterceptors.intercept(WatchGrpc.bindService(this), new ConnectionOfCall());
+    return ServerInterceptors.intercept(WatchGrpc.bindService(this), new ConnectionInterceptor());
   }
 
-  private static final class ConnectionOfCall implements ServerInterceptor {
+  private static final class ConnectionInterceptor implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {

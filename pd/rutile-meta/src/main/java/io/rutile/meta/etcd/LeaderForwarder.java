@@ -56,7 +56,7 @@ public final class LeaderForwarder implements ServerInterceptor {
         || headers.containsKey(FORWARDED)) {
       return next.startCall(call, headers);
     }
-    MemberRecord leader = node.otherLeader();
+    MemberRecord leader = node.remoteLeader();
     if (leader == null) {
       return next.startCall(call, headers);
     }

@@ -17,7 +17,7 @@ import java.util.Set;
 /** Applies etcd's static validation of requests. */
 final class TxnCheck {
   /** The limit for each list in a transaction; etcd's default. */
-  private static final int OPERATIONS_MAX = 128;
+  private static final int MAX_OPERATIONS = 128;
 
   private TxnCheck() {}
 
@@ -27,17 +27,17 @@ final class TxnCheck {
         request.getSortOrder() == RangeRequest.SortOrder.UNRECOGNIZED
             || request.getSortTarget() == RangeRequest.SortTarget.UNRECOGNIZED;
     if (unknown) {
-      throw EtcdNode.invalid("invalid sort option");
+      throw EtcdNode.invalidArgument("invalid sort option");
     }
   }
 
   static void check(PutRequest request) {
     requireKey(request.getKey());
     if (request.getIgnoreValue() && !request.getValue().isEmpty()) {
-      throw EtcdNode.invalid("value is provided");
+      throw EtcdNode.invalidArgument("value is provided");
     }
     if (request.getIgnoreLease() && request.getLease() != 0) {
-      throw EtcdNode.invalid("lease is provided");
+      throw EtcdNode.invalidArgument("lease is provided");
     }
   }
 
@@ -47,7 +47,7 @@ final class TxnCheck {
 
   private static void requireKey(ByteString key) {
     if (key.isEmpty()) {
-      throw EtcdNode.invalid("key is not provided");
+      throw EtcdNode.invalidArgument("key is not provided");
     }
   }
 
@@ -58,10 +58,10 @@ final class TxnCheck {
   }
 
   private static void checkOperations(TxnRequest request) {
-    if (request.getCompareCount() > OPERATIONS_MAX
-        || request.getSuccessCount() > OPERATIONS_MAX
-        || request.getFailureCount() > OPERATIONS_MAX) {
-      throw EtcdNode.invalid("too many operations in txn request");
+    if (request.getCompareCount() > MAX_OPERATIONS
+        || request.getSuccessCount() > MAX_OPERATIONS
+        || request.getFailureCount() > MAX_OPERATIONS) {
+      throw EtcdNode.invalidArgument("too many operations in txn request");
     }
     for (Compare compare : request.getCompareList()) {
       requireKey(compare.getKey());
@@ -76,7 +76,7 @@ final class TxnCheck {
       case REQUEST_PUT -> check(op.getRequestPut());
       case REQUEST_DELETE_RANGE -> check(op.getRequestDeleteRange());
       case REQUEST_TXN -> checkOperations(op.getRequestTxn());
-      case REQUEST_NOT_SET -> throw EtcdNode.invalid("key not found");
+      case REQUEST_NOT_SET -> throw EtcdNode.invalidArgument("key not found");
     }
   }
 
@@ -109,9 +109,9 @@ final class TxnCheck {
     private void addNested(TxnRequest nested) {
       Writes success = of(nested.getSuccessList());
       Writes failure = of(nested.getFailureList());
-      Set<ByteString> either = new HashSet<>(success.puts);
-      either.addAll(failure.puts);
-      either.forEach(this::put);
+      Set<ByteString> nestedPuts = new HashSet<>(success.puts);
+      nestedPuts.addAll(failure.puts);
+      nestedPuts.forEach(this::put);
       deletions.addAll(success.deletions);
       deletions.addAll(failure.deletions);
     }
@@ -126,7 +126,7 @@ final class TxnCheck {
     }
 
     private static StatusRuntimeException duplicate() {
-      return EtcdNode.invalid("duplicate key given in txn request");
+      return EtcdNode.invalidArgument("duplicate key given in txn request");
     }
   }
 }

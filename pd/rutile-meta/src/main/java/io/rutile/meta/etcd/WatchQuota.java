@@ -23,7 +23,7 @@ import java.util.Objects;
  */
 public final class WatchQuota implements ServerInterceptor {
   /** The heap overhead of a call and its watch, excluding the keys. */
-  private static final long CALL_BYTES = 4096;
+  private static final long CALL_OVERHEAD_BYTES = 4096;
 
   private static final Status TOO_MANY =
       Status.RESOURCE_EXHAUSTED.withDescription(
@@ -75,7 +75,7 @@ public final class WatchQuota implements ServerInterceptor {
     private final ServerCall<Q, ?> call;
     private final Object connection;
     private long heldBytes;
-    private boolean refused;
+    private boolean rejected;
 
     ChargedCall(ServerCall<Q, ?> call, ServerCall.Listener<Q> next) {
       super(next);
@@ -85,22 +85,22 @@ public final class WatchQuota implements ServerInterceptor {
 
     @Override
     public void onMessage(Q request) {
-      if (refused) {
+      if (rejected) {
         return;
       }
-      long bytes = CALL_BYTES + ((MessageLite) request).getSerializedSize();
+      long bytes = CALL_OVERHEAD_BYTES + ((MessageLite) request).getSerializedSize();
       if (tryAcquire(connection, bytes)) {
         heldBytes += bytes;
         super.onMessage(request);
       } else {
-        refused = true;
+        rejected = true;
         call.close(TOO_MANY, new Metadata());
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!refused) {
+      if (!rejected) {
         super.onHalfClose();
       }
     }

@@ -35,19 +35,19 @@ final class WatchStream implements StreamObserver<WatchRequest> {
           "etcdserver: the watcher has fallen behind; resume the watch");
 
   /** The interval of progress notifications to an idle watch that asked for them, as in etcd. */
-  private static final long PROGRESS_NANOS = 600_000_000_000L;
+  private static final long PROGRESS_INTERVAL_NANOS = 600_000_000_000L;
 
   /** The watch id that means all watches of the stream. */
-  private static final long ALL = -1;
+  private static final long ALL_WATCHES = -1;
 
   /**
    * The maximum number of pending progress requests. Further requests share the responses to the
    * pending ones.
    */
-  private static final int PENDING_PROGRESS_MAX = 64;
+  private static final int MAX_PENDING_PROGRESS = 64;
 
   /** The heap overhead of a watch, excluding its keys. */
-  private static final long WATCH_BYTES = 512;
+  private static final long WATCH_OVERHEAD_BYTES = 512;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
@@ -80,7 +80,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> progress(ALL);
+      case PROGRESS_REQUEST -> sendProgress(ALL_WATCHES);
       case REQUESTUNION_NOT_SET -> {}
     }
   }
@@ -96,28 +96,28 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       }
       id = nextId++;
     } else if (watches.containsKey(id)) {
-      refuse("mvcc: duplicate watch ID provided on the WatchStream");
+      rejectCreate("mvcc: duplicate watch ID provided on the WatchStream");
       return;
     }
     ByteString key = request.getKey().isEmpty() ? ZERO : request.getKey();
     ByteString end = request.getRangeEnd();
     if (!end.isEmpty() && !KeyRanges.isUnbounded(end) && KeyRanges.ORDER.compare(key, end) >= 0) {
-      refuse("mvcc: watcher range is empty");
+      rejectCreate("mvcc: watcher range is empty");
       return;
     }
-    long bytes = WATCH_BYTES + request.getSerializedSize();
+    long bytes = WATCH_OVERHEAD_BYTES + request.getSerializedSize();
     if (!quota.tryAcquire(connection, bytes)) {
-      refuse("etcdserver: too many watches; cancel some, or increase PD's heap");
+      rejectCreate("etcdserver: too many watches; cancel some, or increase PD's heap");
       return;
     }
     Watch watch = new Watch(id, bytes, request);
     watches.put(id, watch);
-    long now = node.store().revision();
-    send(response(id, now).setCreated(true));
+    long currentRevision = node.store().revision();
+    send(response(id, currentRevision).setCreated(true));
     if (ended) {
       return;
     }
-    long from = request.getStartRevision() > 0 ? request.getStartRevision() : now + 1;
+    long from = request.getStartRevision() > 0 ? request.getStartRevision() : currentRevision + 1;
     watch.handle = node.store().watch(new WatchSpec(key, end, from, request.getPrevKv()), watch);
     if (request.getProgressNotify()) {
       watch.scheduleProgress();
@@ -125,9 +125,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   /** Rejects a watch as etcd does: one response, both created and canceled, with watch ID -1. */
-  private void refuse(String reason) {
+  private void rejectCreate(String reason) {
     send(
-        response(ALL, node.store().revision())
+        response(ALL_WATCHES, node.store().revision())
             .setCreated(true)
             .setCanceled(true)
             .setCancelReason(reason));
@@ -149,8 +149,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
    * Sends a progress notification from the watch thread, so that it follows all events up to its
    * revision.
    */
-  private synchronized void progress(long id) {
-    if (id == ALL && pendingProgress >= PENDING_PROGRESS_MAX) {
+  private synchronized void sendProgress(long id) {
+    if (id == ALL_WATCHES && pendingProgress >= MAX_PENDING_PROGRESS) {
       return;
     }
     pendingProgress++;
@@ -159,7 +159,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
         revision -> {
           synchronized (this) {
             pendingProgress--;
-            if (id == ALL || watches.containsKey(id)) {
+            if (id == ALL_WATCHES || watches.containsKey(id)) {
               send(response(id, revision));
             }
           }
@@ -191,30 +191,30 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final class Watch implements WatchListener {
     private final long id;
     private final long bytes;
-    private final boolean puts;
-    private final boolean deletions;
+    private final boolean includePuts;
+    private final boolean includeDeletes;
     private @Nullable WatchHandle handle;
     private Timers.@Nullable Timeout progressTimer;
-    private boolean quiet = true;
+    private boolean idle = true;
 
     Watch(long id, long bytes, WatchCreateRequest request) {
       this.id = id;
       this.bytes = bytes;
-      this.puts = !request.getFiltersList().contains(FilterType.NOPUT);
-      this.deletions = !request.getFiltersList().contains(FilterType.NODELETE);
+      this.includePuts = !request.getFiltersList().contains(FilterType.NOPUT);
+      this.includeDeletes = !request.getFiltersList().contains(FilterType.NODELETE);
     }
 
     @Override
-    public boolean events(long revision, List<Event> events) {
+    public boolean onEvents(long revision, List<Event> events) {
       WatchResponse.Builder response = response(id, revision);
       for (Event event : events) {
-        if (event.getType() == Event.EventType.PUT ? puts : deletions) {
+        if (event.getType() == Event.EventType.PUT ? includePuts : includeDeletes) {
           response.addEvents(event);
         }
       }
       synchronized (WatchStream.this) {
         if (response.getEventsCount() > 0 && watches.get(id) == this) {
-          quiet = false;
+          idle = false;
           send(response);
         }
         return watches.get(id) == this;
@@ -222,7 +222,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
 
     @Override
-    public void compacted(long compactRevision) {
+    public void onCompacted(long compactRevision) {
       synchronized (WatchStream.this) {
         if (watches.remove(id, this)) {
           stop();
@@ -236,18 +236,18 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
 
     private void scheduleProgress() {
-      progressTimer = timers.after(PROGRESS_NANOS, this::progressDue);
+      progressTimer = timers.after(PROGRESS_INTERVAL_NANOS, this::onProgressTimer);
     }
 
-    private void progressDue() {
+    private void onProgressTimer() {
       synchronized (WatchStream.this) {
         if (watches.get(id) != this) {
           return;
         }
-        if (quiet) {
-          progress(id);
+        if (idle) {
+          sendProgress(id);
         }
-        quiet = true;
+        idle = true;
         scheduleProgress();
       }
     }

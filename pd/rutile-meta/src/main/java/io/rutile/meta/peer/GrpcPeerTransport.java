@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  * A {@link PeerTransport} over gRPC. It has one stream of frames to each member, and a separate
  * call for each snapshot, whose outcome it reports to Raft.
  *
- * <p>{@link #send} and {@link #members} are called by the store's thread, {@link #publish} by any.
+ * <p>{@link #send} and {@link #updateMembers} are called by the store's thread, {@link #publish} by any.
  */
 public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
-  private static final long PUBLISH_SECONDS_MAX = 5;
+  private static final long PUBLISH_TIMEOUT_SECONDS = 5;
 
   private final MemberIdentity self;
   private final SnapshotSender snapshots;
   private final ChannelPool channels;
   private final PeerLinks<PeerLink> links;
-  private final Reports reports = new Reports();
+  private final LinkListener linkListener = new LinkListener();
   private final PeerProbes probes;
   private volatile @Nullable RaftMetaStore store;
 
@@ -44,23 +44,23 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
     this.self = self;
     this.snapshots = new SnapshotSender(self);
     this.channels = new ChannelPool(options);
-    MemberChannels checked = new MemberChannels(channels, self);
+    MemberChannels memberChannels = new MemberChannels(channels, self);
     this.links =
         new PeerLinks<>(
-            self.memberId(), (id, address) -> new PeerLink(id, address, checked, reports));
+            self.memberId(), (id, address) -> new PeerLink(id, address, memberChannels, linkListener));
     this.probes = probes;
     probes.start(links::all);
   }
 
   /** Sets the store that receives link failures. The store is created after its transport. */
-  public void attach(RaftMetaStore reports) {
-    self.describe(reports);
-    store = reports;
+  public void attach(RaftMetaStore metaStore) {
+    self.attachStore(metaStore);
+    store = metaStore;
   }
 
   @Override
-  public void members(List<MemberRecord> members) {
-    links.members(members);
+  public void updateMembers(List<MemberRecord> members) {
+    links.updateMembers(members);
   }
 
   PeerLinks<PeerLink> links() {
@@ -68,9 +68,9 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
   }
 
   /** Forwards link events to the store. */
-  private final class Reports implements PeerLink.Listener {
+  private final class LinkListener implements PeerLink.Listener {
     @Override
-    public void unreachable(long id) {
+    public void onUnreachable(long id) {
       RaftMetaStore target = store;
       if (target != null) {
         target.reportUnreachable(id);
@@ -78,7 +78,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
     }
 
     @Override
-    public void removed() {
+    public void onRemoved() {
       RaftMetaStore target = store;
       if (target != null) {
         target.reportRemoved();
@@ -92,28 +92,28 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
       return; // The frames would lack the cluster ID.
     }
     for (Message message : messages) {
-      PeerLink link = links.to(message.getTo());
+      PeerLink link = links.get(message.getTo());
       if (link != null && !link.send(message)) {
-        reports.unreachable(message.getTo());
+        linkListener.onUnreachable(message.getTo());
       }
     }
   }
 
   @Override
   public void sendSnapshot(Message message, InputStream file) {
-    snapshots.start(Objects.requireNonNull(store), links.to(message.getTo()), message, file);
+    snapshots.start(Objects.requireNonNull(store), links.get(message.getTo()), message, file);
   }
 
   private static CompletableFuture<Void> publish(PeerLink link, PublishRequest request) {
-    ListenableFuture<PeerAck> answer =
+    ListenableFuture<PeerAck> future =
         PdPeerGrpc.newFutureStub(link.channel())
-            .withDeadlineAfter(PUBLISH_SECONDS_MAX, TimeUnit.SECONDS)
+            .withDeadlineAfter(PUBLISH_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .publish(request);
     CompletableFuture<Void> done = new CompletableFuture<>();
-    answer.addListener(
+    future.addListener(
         () -> {
           try {
-            answer.get();
+            future.get();
             done.complete(null);
           } catch (Exception e) {
             done.completeExceptionally(e.getCause() == null ? e : e.getCause());
@@ -125,7 +125,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
 
   @Override
   public CompletionStage<Void> publish(long leaderId, MemberRecord member) {
-    PeerLink link = links.to(leaderId);
+    PeerLink link = links.get(leaderId);
     if (link == null) {
       return CompletableFuture.failedFuture(
           new MetaStoreException(MetaStoreException.Kind.NOT_LEADER, "etcdserver: no leader"));

@@ -31,7 +31,7 @@ import java.util.concurrent.locks.LockSupport;
  * may have acknowledged entries, which the leader would never send to that ID again.
  */
 public final class JoinClient {
-  private static final long CALL_SECONDS = 10;
+  private static final long CALL_TIMEOUT_SECONDS = 10;
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
   private static final long BACKOFF_NANOS = 300_000_000L;
 
@@ -62,7 +62,7 @@ public final class JoinClient {
           boolean retryable =
               code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
           if (!retryable || clock.monotonicNanos() >= deadline) {
-            throw refused("cannot join the cluster at " + url + ": " + CallFailures.describe(e));
+            throw joinError("cannot join the cluster at " + url + ": " + CallFailures.describe(e));
           }
         }
         LockSupport.parkNanos(BACKOFF_NANOS);
@@ -92,18 +92,18 @@ public final class JoinClient {
 
   private static MemberIdentity join(
       ChannelPool channels, String url, String name, List<String> peerUrls) {
-    MemberListResponse present = members(channels, url, true);
-    List<Long> interrupted = new ArrayList<>();
-    for (Member member : present.getMembersList()) {
+    MemberListResponse memberList = members(channels, url, true);
+    List<Long> abandonedIds = new ArrayList<>();
+    for (Member member : memberList.getMembersList()) {
       boolean sameUrls = member.getPeerURLsList().stream().anyMatch(peerUrls::contains);
       if (member.getName().equals(name) || (sameUrls && !member.getName().isEmpty())) {
-        throw refused("missing data or joining a duplicated pd: " + name);
+        throw joinError("missing data or joining a duplicated pd: " + name);
       }
       if (sameUrls) {
-        interrupted.add(member.getID());
+        abandonedIds.add(member.getID());
       }
     }
-    interrupted.forEach(id -> remove(channels, url, id));
+    abandonedIds.forEach(id -> remove(channels, url, id));
     MemberAddResponse added =
         ClientCalls.blockingUnaryCall(
             channels.channel(url),
@@ -122,10 +122,10 @@ public final class JoinClient {
   }
 
   private static CallOptions options() {
-    return CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+    return CallOptions.DEFAULT.withDeadlineAfter(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  private static MetaStoreException refused(String text) {
+  private static MetaStoreException joinError(String text) {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 

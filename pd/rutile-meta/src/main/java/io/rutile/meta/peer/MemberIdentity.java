@@ -26,13 +26,13 @@ public final class MemberIdentity {
   }
 
   /** Sets the source of the cluster ID, which returns 0 while it is unknown. */
-  public void attach(LongSupplier source) {
+  public void attachClusterId(LongSupplier source) {
     storedClusterId = source;
   }
 
   /** Sets the store whose view of the group is included in outgoing frames. */
-  public void describe(RaftMetaStore opened) {
-    store = opened;
+  public void attachStore(RaftMetaStore metaStore) {
+    store = metaStore;
   }
 
   long groupId() {
@@ -56,14 +56,14 @@ public final class MemberIdentity {
   /** Creates a frame without messages for member {@code to}. */
   public PeerFrame.Builder newFrame(long to) {
     PeerFrame.Builder frame = PeerFrame.newBuilder().setGroupId(groupId).setClusterId(clusterId());
-    RaftMetaStore opened = store;
-    return opened == null ? frame : frame.setSender(view(opened, to));
+    RaftMetaStore metaStore = store;
+    return metaStore == null ? frame : frame.setSender(view(metaStore, to));
   }
 
-  private PeerView.Builder view(RaftMetaStore opened, long to) {
+  private PeerView.Builder view(RaftMetaStore metaStore, long to) {
     PeerView.Builder view =
-        PeerView.newBuilder().setMemberId(memberId).setAppliedIndex(opened.progress().applied());
-    for (MemberRecord member : opened.members()) {
+        PeerView.newBuilder().setMemberId(memberId).setAppliedIndex(metaStore.progress().applied());
+    for (MemberRecord member : metaStore.members()) {
       view.addMemberIds(member.getId());
       if (member.getId() == memberId && member.getPeerUrlsCount() > 0) {
         view.setPeerUrl(member.getPeerUrls(0));
@@ -80,16 +80,16 @@ public final class MemberIdentity {
    * Returns why a frame is not addressed to this member, or null if it is. Callers match on the
    * wording.
    */
-  @Nullable String mismatch(long group, long cluster, long to) {
-    long own = clusterId();
-    if (cluster != 0 && own != 0 && cluster != own) {
-      return IdentityCheck.describe("cluster", Long.toUnsignedString(cluster), own);
+  @Nullable String describeMismatch(long group, long cluster, long to) {
+    long localClusterId = clusterId();
+    if (cluster != 0 && localClusterId != 0 && cluster != localClusterId) {
+      return IdentityCheck.mismatchMessage("cluster", Long.toUnsignedString(cluster), localClusterId);
     }
     if (group != groupId) {
-      return IdentityCheck.describe("cluster", "group " + Long.toUnsignedString(group), groupId);
+      return IdentityCheck.mismatchMessage("cluster", "group " + Long.toUnsignedString(group), groupId);
     }
     return to == memberId
         ? null
-        : IdentityCheck.describe("member", Long.toUnsignedString(to), memberId);
+        : IdentityCheck.mismatchMessage("member", Long.toUnsignedString(to), memberId);
   }
 }

@@ -31,33 +31,33 @@ public final class PeerAdmission {
       Status.PERMISSION_DENIED.withDescription(
           "etcdserver: the member has been permanently removed from the cluster");
 
-  private static final int URL_CHARS_MAX = 4 << 10;
+  private static final int MAX_URL_CHARS = 4 << 10;
 
   private final RaftMetaStore store;
   private final MemberIdentity self;
   private final PeerLinks<?> links;
-  private final Consumer<String> listedElsewhere;
+  private final Consumer<String> onListedInOtherGroup;
 
   /**
-   * @param listedElsewhere called with a sender's peer URL if the sender belongs to another group,
+   * @param onListedInOtherGroup called with a sender's peer URL if the sender belongs to another group,
    *     in which a member with this member's name and peer URL has run; must not block
    */
   public PeerAdmission(
       RaftMetaStore store,
       MemberIdentity self,
       PeerLinks<?> links,
-      Consumer<String> listedElsewhere) {
+      Consumer<String> onListedInOtherGroup) {
     this.store = store;
     this.self = self;
     this.links = links;
-    this.listedElsewhere = listedElsewhere;
+    this.onListedInOtherGroup = onListedInOtherGroup;
   }
 
   /**
    * Returns whether a status is {@link #REMOVED}. The description is compared too, because an
    * access control denial has the same code and must not stop a member.
    */
-  public static boolean meansRemoved(Status status) {
+  public static boolean isRemovedStatus(Status status) {
     return status.getCode() == REMOVED.getCode()
         && Objects.equals(status.getDescription(), REMOVED.getDescription());
   }
@@ -71,13 +71,13 @@ public final class PeerAdmission {
    */
   public Status admit(PeerFrame frame, boolean snapshot) {
     if (frame.getGroupId() != self.groupId() && listsThisMember(frame.getSender())) {
-      listedElsewhere.accept(frame.getSender().getPeerUrl());
+      onListedInOtherGroup.accept(frame.getSender().getPeerUrl());
     }
     boolean wellFormed = !snapshot || frame.getMessagesCount() == 1;
     for (Message message : frame.getMessagesList()) {
-      String mismatch = self.mismatch(frame.getGroupId(), frame.getClusterId(), message.getTo());
+      String mismatch = self.describeMismatch(frame.getGroupId(), frame.getClusterId(), message.getTo());
       if (mismatch != null) {
-        return refusal(mismatch);
+        return toStatus(mismatch);
       }
       // A forwarded transfer names the next leader in place of its sender.
       if (message.getMsgType() != MessageType.MsgTransferLeader
@@ -87,7 +87,7 @@ public final class PeerAdmission {
       wellFormed &= snapshot == (message.getMsgType() == MessageType.MsgSnapshot);
     }
     if (!wellFormed) {
-      return refusal("a snapshot must be sent in a separate call");
+      return toStatus("a snapshot must be sent in a separate call");
     }
     return frame.hasSender() && frame.getMessagesCount() > 0 ? admit(frame.getSender()) : Status.OK;
   }
@@ -96,16 +96,16 @@ public final class PeerAdmission {
     if (store.isRemoved(sender.getMemberId())) {
       return REMOVED;
     }
-    if (sender.getReceiverHasRun() && store.isBlankFounder()) {
+    if (sender.getReceiverHasRun() && store.isBlankInitialMember()) {
       store.reportDataLost();
-      return refusal("the member has lost its data");
+      return toStatus("the member has lost its data");
     }
     if (isFromAbandonedGroup(sender)) {
-      return refusal("the member left the sender's group with force-new-cluster");
+      return toStatus("the member left the sender's group with force-new-cluster");
     }
     if (isUrl(sender.getPeerUrl())) {
       boolean ahead = sender.getAppliedIndex() > store.progress().applied();
-      links.heard(sender.getMemberId(), sender.getPeerUrl(), ahead);
+      links.learnAddress(sender.getMemberId(), sender.getPeerUrl(), ahead);
     }
     return Status.OK;
   }
@@ -132,7 +132,7 @@ public final class PeerAdmission {
 
   private static boolean isUrl(String url) {
     try {
-      return url.length() <= URL_CHARS_MAX && HostPort.parse(url).port() > 0;
+      return url.length() <= MAX_URL_CHARS && HostPort.parse(url).port() > 0;
     } catch (IllegalArgumentException e) {
       return false;
     }
@@ -140,10 +140,10 @@ public final class PeerAdmission {
 
   /** Returns OK if a call that carries no Raft messages comes from this cluster. */
   Status admit(long groupId, long clusterId) {
-    return refusal(self.mismatch(groupId, clusterId, self.memberId()));
+    return toStatus(self.describeMismatch(groupId, clusterId, self.memberId()));
   }
 
-  private static Status refusal(@Nullable String reason) {
+  private static Status toStatus(@Nullable String reason) {
     return reason == null ? Status.OK : Status.FAILED_PRECONDITION.withDescription(reason);
   }
 }

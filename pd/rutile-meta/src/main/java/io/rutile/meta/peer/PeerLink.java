@@ -26,18 +26,18 @@ final class PeerLink implements PeerLinks.Link {
   /** Receives link events, on any thread. */
   interface Listener {
     /** Recent messages to the member may have been lost. */
-    void unreachable(long memberId);
+    void onUnreachable(long memberId);
 
     /** The other member reports that this one was removed. */
-    void removed();
+    void onRemoved();
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
   /** The maximum number of queued messages. Further messages are dropped. */
-  private static final int QUEUE_MAX = 4_096;
+  private static final int MAX_QUEUE = 4_096;
 
-  private static final int FRAME_BYTES_MAX = 8 << 20;
+  private static final int MAX_FRAME_BYTES = 8 << 20;
   private static final long RETRY_MILLIS = 200;
 
   private final long memberId;
@@ -45,9 +45,9 @@ final class PeerLink implements PeerLinks.Link {
   private final MemberChannels channels;
   private final Listener listener;
   private final ArrayDeque<Message> queue = new ArrayDeque<>();
-  private @Nullable Frames frames;
+  private @Nullable FrameStream frameStream;
   private boolean waitingToRetry;
-  private boolean reported;
+  private boolean failureLogged;
   private boolean closed;
 
   PeerLink(long memberId, String address, MemberChannels channels, Listener listener) {
@@ -70,11 +70,11 @@ final class PeerLink implements PeerLinks.Link {
    * Queues the message and flushes as far as flow control allows. Returns false if it was dropped.
    */
   synchronized boolean send(Message message) {
-    if (closed || waitingToRetry || queue.size() >= QUEUE_MAX) {
+    if (closed || waitingToRetry || queue.size() >= MAX_QUEUE) {
       return false;
     }
     queue.add(message);
-    if (frames == null) {
+    if (frameStream == null) {
       open();
     }
     flush();
@@ -82,44 +82,44 @@ final class PeerLink implements PeerLinks.Link {
   }
 
   private void open() {
-    Frames opened = new Frames();
-    frames = opened;
+    FrameStream opened = new FrameStream();
+    frameStream = opened;
     ClientCalls.asyncClientStreamingCall(
         channel().newCall(PdPeerGrpc.getSendMethod(), CallOptions.DEFAULT), opened);
   }
 
   private synchronized void flush() {
-    Frames open = frames;
-    if (open == null) {
+    FrameStream current = frameStream;
+    if (current == null) {
       return;
     }
-    while (!queue.isEmpty() && open.requests.isReady()) {
+    while (!queue.isEmpty() && current.requests.isReady()) {
       PeerFrame.Builder frame = channels.self().newFrame(memberId);
       int bytes = 0;
-      while (!queue.isEmpty() && bytes < FRAME_BYTES_MAX) {
+      while (!queue.isEmpty() && bytes < MAX_FRAME_BYTES) {
         Message message = queue.remove();
         bytes += message.getSerializedSize();
         frame.addMessages(message);
       }
-      open.requests.onNext(frame.build());
-      reported = false;
+      current.requests.onNext(frame.build());
+      failureLogged = false;
     }
     if (closed && queue.isEmpty()) {
-      frames = null;
-      open.requests.onCompleted();
+      frameStream = null;
+      current.requests.onCompleted();
     }
   }
 
-  private void broken(Frames source, Status status) {
+  private void onBroken(FrameStream source, Status status) {
     synchronized (this) {
-      if (closed || source != frames) {
+      if (closed || source != frameStream) {
         return;
       }
-      frames = null;
+      frameStream = null;
       queue.clear();
       waitingToRetry = true;
-      if (!reported && !(status.getCause() instanceof WrongServerException)) {
-        reported = true;
+      if (!failureLogged && !(status.getCause() instanceof WrongServerException)) {
+        failureLogged = true;
         LOG.atInfo()
             .addKeyValue("member_id", Long.toUnsignedString(memberId))
             .addKeyValue("address", address)
@@ -127,11 +127,11 @@ final class PeerLink implements PeerLinks.Link {
             .log("lost connection to PD member");
       }
     }
-    listener.unreachable(memberId);
-    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS).execute(this::mayRetry);
+    listener.onUnreachable(memberId);
+    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS).execute(this::endBackoff);
   }
 
-  private synchronized void mayRetry() {
+  private synchronized void endBackoff() {
     waitingToRetry = false;
   }
 
@@ -150,13 +150,13 @@ final class PeerLink implements PeerLinks.Link {
   public synchronized void close() {
     closed = true;
     queue.clear();
-    if (frames != null) {
-      frames.requests.cancel("the member is shutting down", null);
-      frames = null;
+    if (frameStream != null) {
+      frameStream.requests.cancel("the member is shutting down", null);
+      frameStream = null;
     }
   }
 
-  private final class Frames implements ClientResponseObserver<PeerFrame, PeerAck> {
+  private final class FrameStream implements ClientResponseObserver<PeerFrame, PeerAck> {
     @SuppressWarnings("NullAway.Init") // Set by beforeStart, which precedes every use.
     ClientCallStreamObserver<PeerFrame> requests;
 
@@ -171,15 +171,15 @@ final class PeerLink implements PeerLinks.Link {
 
     @Override
     public void onError(Throwable failure) {
-      broken(this, Status.fromThrowable(failure));
-      if (PeerAdmission.meansRemoved(Status.fromThrowable(failure))) {
-        listener.removed();
+      onBroken(this, Status.fromThrowable(failure));
+      if (PeerAdmission.isRemovedStatus(Status.fromThrowable(failure))) {
+        listener.onRemoved();
       }
     }
 
     @Override
     public void onCompleted() {
-      broken(this, Status.UNAVAILABLE.withDescription("closed by the peer"));
+      onBroken(this, Status.UNAVAILABLE.withDescription("closed by the peer"));
     }
   }
 }

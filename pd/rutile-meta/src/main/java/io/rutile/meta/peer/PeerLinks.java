@@ -34,7 +34,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
   }
 
   /** Twice the maximum number of members. */
-  static final int LINKS_MAX = 128;
+  static final int MAX_LINKS = 128;
 
   private final long selfId;
   private final BiFunction<Long, String, L> connect;
@@ -50,7 +50,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
     this.connect = connect;
   }
 
-  public @Nullable L to(long memberId) {
+  public @Nullable L get(long memberId) {
     return links.get(memberId);
   }
 
@@ -59,7 +59,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
   }
 
   /** Updates the links from the applied member list. */
-  public synchronized void members(List<MemberRecord> members) {
+  public synchronized void updateMembers(List<MemberRecord> members) {
     recordedUrls.clear();
     for (MemberRecord member : members) {
       if (member.getPeerUrlsCount() > 0) {
@@ -78,23 +78,23 @@ public final class PeerLinks<L extends PeerLinks.Link> {
   /**
    * Learns a sender's URL from an admitted frame.
    *
-   * @param ahead whether the sender has applied more of the log than this member
+   * @param senderIsAhead whether the sender has applied more of the log than this member
    */
-  synchronized void heard(long memberId, String url, boolean ahead) {
-    if (links.size() < LINKS_MAX || links.containsKey(memberId)) {
-      link(memberId, ahead ? url : recordedUrls.getOrDefault(memberId, url));
+  synchronized void learnAddress(long memberId, String url, boolean senderIsAhead) {
+    if (links.size() < MAX_LINKS || links.containsKey(memberId)) {
+      link(memberId, senderIsAhead ? url : recordedUrls.getOrDefault(memberId, url));
     }
   }
 
   private void link(long memberId, String url) {
     String address = ChannelPool.withoutScheme(url);
-    L known = links.get(memberId);
-    if (closed || memberId == selfId || (known != null && known.address().equals(address))) {
+    L existing = links.get(memberId);
+    if (closed || memberId == selfId || (existing != null && existing.address().equals(address))) {
       return;
     }
     links.put(memberId, connect.apply(memberId, address));
-    if (known != null) {
-      known.close();
+    if (existing != null) {
+      existing.close();
     }
   }
 

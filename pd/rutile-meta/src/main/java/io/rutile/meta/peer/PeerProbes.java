@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 public final class PeerProbes {
   /** Receives measurements, on any thread. */
   public interface Sink {
-    void answered(long memberId, long nanos);
+    void recordRoundTrip(long memberId, long nanos);
   }
 
   private static final long INTERVAL_SECONDS = 4;
@@ -47,16 +47,16 @@ public final class PeerProbes {
 
   private void probe(long memberId, Channel channel) {
     long startNanos = clock.monotonicNanos();
-    ListenableFuture<HealthCheckResponse> answer =
+    ListenableFuture<HealthCheckResponse> future =
         ClientCalls.futureUnaryCall(
             channel.newCall(
                 HealthGrpc.getCheckMethod(),
                 CallOptions.DEFAULT.withDeadlineAfter(INTERVAL_SECONDS, TimeUnit.SECONDS)),
             HealthCheckRequest.getDefaultInstance());
-    answer.addListener(
+    future.addListener(
         () -> {
-          if (answer.state() == ListenableFuture.State.SUCCESS) {
-            sink.answered(memberId, clock.monotonicNanos() - startNanos);
+          if (future.state() == ListenableFuture.State.SUCCESS) {
+            sink.recordRoundTrip(memberId, clock.monotonicNanos() - startNanos);
           }
         },
         Runnable::run);

@@ -26,20 +26,20 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
 
   /**
    * @param transport carries the replies
-   * @param listedElsewhere see {@link PeerAdmission}
+   * @param onListedInOtherGroup see {@link PeerAdmission}
    */
   public PeerService(
       RaftMetaStore store,
       MemberIdentity self,
       GrpcPeerTransport transport,
-      Consumer<String> listedElsewhere) {
+      Consumer<String> onListedInOtherGroup) {
     this.store = store;
-    this.admission = new PeerAdmission(store, self, transport.links(), listedElsewhere);
+    this.admission = new PeerAdmission(store, self, transport.links(), onListedInOtherGroup);
   }
 
   @Override
   public StreamObserver<PeerFrame> send(StreamObserver<PeerAck> out) {
-    return new Frames(out);
+    return new FrameReceiver(out);
   }
 
   @Override
@@ -51,12 +51,12 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
 
   @Override
   public StreamObserver<SnapshotFileChunk> installFile(StreamObserver<PeerAck> out) {
-    return new Chunks(out);
+    return new SnapshotReceiver(out);
   }
 
   @Override
   public void publish(PublishRequest request, StreamObserver<PeerAck> out) {
-    if (refuses(admission.admit(request.getGroupId(), request.getClusterId()), out)) {
+    if (failIfNotOk(admission.admit(request.getGroupId(), request.getClusterId()), out)) {
       return;
     }
     Async.whenComplete(
@@ -71,11 +71,11 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
         });
   }
 
-  private static boolean refuses(Status verdict, StreamObserver<PeerAck> out) {
-    if (!verdict.isOk()) {
-      out.onError(verdict.asRuntimeException());
+  private static boolean failIfNotOk(Status status, StreamObserver<PeerAck> out) {
+    if (!status.isOk()) {
+      out.onError(status.asRuntimeException());
     }
-    return !verdict.isOk();
+    return !status.isOk();
   }
 
   private static void acknowledge(StreamObserver<PeerAck> out) {
@@ -84,18 +84,18 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
   }
 
   /** Receives one snapshot. gRPC delivers the next chunk only after the previous one is written. */
-  private final class Chunks implements StreamObserver<SnapshotFileChunk> {
+  private final class SnapshotReceiver implements StreamObserver<SnapshotFileChunk> {
     private final StreamObserver<PeerAck> out;
     private @Nullable IncomingSnapshot snapshot;
     private boolean ended;
 
-    Chunks(StreamObserver<PeerAck> out) {
+    SnapshotReceiver(StreamObserver<PeerAck> out) {
       this.out = out;
     }
 
     @Override
     public void onNext(SnapshotFileChunk chunk) {
-      if (ended || (snapshot == null && refuses(admission.admit(chunk.getFrame(), true), out))) {
+      if (ended || (snapshot == null && failIfNotOk(admission.admit(chunk.getFrame(), true), out))) {
         ended = true;
         return;
       }
@@ -146,11 +146,11 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
     }
   }
 
-  private final class Frames implements StreamObserver<PeerFrame> {
+  private final class FrameReceiver implements StreamObserver<PeerFrame> {
     private final StreamObserver<PeerAck> out;
     private boolean ended;
 
-    Frames(StreamObserver<PeerAck> out) {
+    FrameReceiver(StreamObserver<PeerAck> out) {
       this.out = out;
     }
 
@@ -159,7 +159,7 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
       if (ended) {
         return;
       }
-      if (refuses(admission.admit(frame, false), out)) {
+      if (failIfNotOk(admission.admit(frame, false), out)) {
         ended = true;
         return;
       }

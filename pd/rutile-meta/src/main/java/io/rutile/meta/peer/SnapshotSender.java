@@ -46,7 +46,7 @@ final class SnapshotSender implements AutoCloseable {
    * The largest snapshot that a member without InstallFile accepts in one message, assuming that
    * its heap is the same size as this member's.
    */
-  private static final int INLINE_BYTES_MAX =
+  private static final int MAX_INLINE_BYTES =
       Math.clamp(Runtime.getRuntime().maxMemory() / 24, 11 << 20, 1 << 30);
 
   private final MemberIdentity self;
@@ -78,14 +78,14 @@ final class SnapshotSender implements AutoCloseable {
             .addKeyValue("index", message.getSnapshot().getMetadata().getIndex())
             .log("sent a snapshot to a PD member");
       } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
-        failed(store, to, e);
-      } catch (InterruptedException closing) {
+        onFailure(store, to, e);
+      } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
       }
     });
   }
 
-  private void failed(RaftMetaStore store, long to, Exception failure) {
+  private void onFailure(RaftMetaStore store, long to, Exception failure) {
     long millis =
         backoffMillis.merge(
             to, MIN_BACKOFF_MILLIS, (last, _) -> Math.min(2 * last, MAX_BACKOFF_MILLIS));
@@ -103,7 +103,7 @@ final class SnapshotSender implements AutoCloseable {
 
   private void send(Channel channel, Message message, InputStream file)
       throws IOException, InterruptedException, ExecutionException, TimeoutException {
-    if (!acceptsFiles(channel)) {
+    if (!supportsInstallFile(channel)) {
       sendInline(channel, message, file);
       return;
     }
@@ -140,7 +140,7 @@ final class SnapshotSender implements AutoCloseable {
    * Returns whether the member supports InstallFile, by sending it an empty stream, which has no
    * effect.
    */
-  private static boolean acceptsFiles(Channel channel)
+  private static boolean supportsInstallFile(Channel channel)
       throws InterruptedException, ExecutionException, TimeoutException {
     try (UploadStream<SnapshotFileChunk> probe = open(channel)) {
       probe.finish(STALL_TIMEOUT);
@@ -154,7 +154,7 @@ final class SnapshotSender implements AutoCloseable {
   }
 
   private void sendInline(Channel channel, Message message, InputStream file) throws IOException {
-    byte[] contents = read(file, INLINE_BYTES_MAX);
+    byte[] contents = read(file, MAX_INLINE_BYTES);
     if (file.read() >= 0) {
       throw new IOException(
           "the snapshot is too large for the member's release; upgrade the member");

@@ -104,12 +104,12 @@ class PeerLinkTest {
 
   private final class Listener implements PeerLink.Listener {
     @Override
-    public void unreachable(long memberId) {
+    public void onUnreachable(long memberId) {
       received.add(UNREACHABLE);
     }
 
     @Override
-    public void removed() {
+    public void onRemoved() {
       received.add(REMOVED);
     }
   }

@@ -35,7 +35,7 @@ public final class MemberAccess implements AutoCloseable {
 
   public MemberAccess(Clock clock, RequestFilter filter) {
     this.clientPort = new AccessControl(clock, filter);
-    this.peerPort = new AccessControl(clock, RequestFilter.REFUSE_ALL);
+    this.peerPort = new AccessControl(clock, RequestFilter.REJECT_ALL);
     this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
     peerPort.update(Policy.getDefaultInstance());
   }

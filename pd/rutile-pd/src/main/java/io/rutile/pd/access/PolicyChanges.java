@@ -51,7 +51,7 @@ public final class PolicyChanges {
     if (!problems.isEmpty()) {
       throw new AccessException("access policy not changed: " + String.join("; ", problems));
     }
-    meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(AccessPolicy.KEY, after.toByteArray());
+    meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES).put(AccessPolicy.KEY, after.toByteArray());
     onChange.run();
     LOG.atInfo()
         .addKeyValue("identity", operator)

@@ -107,7 +107,7 @@ public final class Cluster implements AutoCloseable {
     this.labeler = labeler;
     this.schedulers = new SchedulerTable(meta, paths, this::runOnLoop);
     this.schedulers.initial().forEach(scheduling::install);
-    this.stores = new StoreRegistry(clock, meta.limitedAbove(STORE_RECORD_BYTES), paths, loop);
+    this.stores = new StoreRegistry(clock, meta.exemptUpTo(STORE_RECORD_BYTES), paths, loop);
     this.seeds = new SeedRegions(meta, paths);
     this.minResolvedTs = new MinResolvedTs(meta, paths.minResolvedTs());
     this.hotRecorder = new HotRecorder(clock, this, hotHistory);
@@ -415,7 +415,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public void putMetadata(io.rutile.proto.metapb.Cluster changed) {
-    meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.cluster(), changed.toByteArray());
+    meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES).put(paths.cluster(), changed.toByteArray());
   }
 
   /** The bootstrap time, in Unix nanoseconds. */

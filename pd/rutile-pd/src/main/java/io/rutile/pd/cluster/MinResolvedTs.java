@@ -26,7 +26,7 @@ public final class MinResolvedTs {
   MinResolvedTs(MetaKv meta, String path) {
     this.meta = meta.exempt();
     this.path = path;
-    String saved = meta.text(path);
+    String saved = meta.getString(path);
     this.clusterMinimum = saved == null ? 0 : Long.parseUnsignedLong(saved, 16);
   }
 

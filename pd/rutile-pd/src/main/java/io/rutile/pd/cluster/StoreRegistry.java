@@ -77,13 +77,13 @@ public final class StoreRegistry {
 
   private StoreSettings storedSettings(long storeId) {
     StoreSettings settings = StoreSettings.DEFAULT;
-    double[] weights = parseWeights(meta.text(paths.storeWeight(storeId)));
+    double[] weights = parseWeights(meta.getString(paths.storeWeight(storeId)));
     if (weights.length == 2) {
       settings = settings.withWeights(weights[0], weights[1]);
     }
-    String limits = meta.text(paths.storeLimit(storeId));
+    String limits = meta.getString(paths.storeLimit(storeId));
     if (limits == null) {
-      limits = meta.text(paths.storeLimit(DEFAULT_LIMITS_ID));
+      limits = meta.getString(paths.storeLimit(DEFAULT_LIMITS_ID));
     }
     return limits == null ? settings : settings.withStoredLimits(limits);
   }
@@ -203,7 +203,7 @@ public final class StoreRegistry {
   private static void checkCompatibility(Store store, ClusterImage image) {
     ClusterStore joining = describe(store);
     for (StoreInfo other : image.liveStores()) {
-      MixedCluster.refusal(joining, describe(other.meta()))
+      MixedCluster.incompatibility(joining, describe(other.meta()))
           .ifPresent(reason -> {
             throw ClusterException.unknown("store " + store.getId() + " cannot join: " + reason);
           });

@@ -86,7 +86,7 @@ final class ConfigItems {
 
   private static boolean isKnown(String key) {
     OtherKeys.Entry entry = KEYS.contains(key) ? null : IgnoredKeys.INSTANCE.find(key);
-    return KEYS.contains(key) || entry != null && !entry.renamed();
+    return KEYS.contains(key) || entry != null && !entry.isRenamed();
   }
 
   /** Finds the section of an unqualified item. */

@@ -143,7 +143,7 @@ public final class ConfigStore {
       ConfigItems.resolve(changes).keySet().forEach(temporary::checkNotOverridden);
       PdConfig changed = current.with(changes);
       guard.accept(current, changed);
-      meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.config(), serialize(changed));
+      meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES).put(paths.config(), serialize(changed));
       current = changed;
       listener.accept(effective());
     } finally {
@@ -198,7 +198,7 @@ public final class ConfigStore {
 
   private void setTemporary(TemporaryConfig changed) {
     changed.applyTo(current);
-    meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.temporaryConfig(), changed.toJson());
+    meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES).put(paths.temporaryConfig(), changed.toJson());
     temporary = changed;
     listener.accept(effective());
   }

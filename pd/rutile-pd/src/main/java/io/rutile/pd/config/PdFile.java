@@ -199,7 +199,7 @@ public record PdFile(
       checkUrl("advertise-client-urls", advertiseClientUrls, scheme);
     }
     String advertised = advertiseClientUrls.isEmpty() ? clientUrls : advertiseClientUrls;
-    if (WildcardHost.is(HostPort.parse(advertised).host())) {
+    if (WildcardHost.isWildcard(HostPort.parse(advertised).host())) {
       throw new io.rutile.base.config.ConfigException(
           "clients and stores cannot connect to the advertised URL \""
               + advertised

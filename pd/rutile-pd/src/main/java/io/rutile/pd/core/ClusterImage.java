@@ -84,7 +84,7 @@ public record ClusterImage(
         strictest = strictest == null ? sizes : strictest.min(sizes);
       }
     }
-    return strictest == null ? RegionSizes.ASSUMED : strictest;
+    return strictest == null ? RegionSizes.TIKV_DEFAULTS : strictest;
   }
 
   /** Whether the peer's store has reported it as corrupt. */

@@ -49,7 +49,7 @@ public final class LongTree<V> {
 
   /** The key at position {@code rank}, counting from 0. */
   public long keyAt(int rank) {
-    return Numbers.getLong(tree.at(rank).key, 0);
+    return Numbers.getLong(tree.getByRank(rank).key, 0);
   }
 
   /** Visits the entries in key order. */

@@ -47,7 +47,7 @@ public final class RegionTree {
 
   /** The region with the greatest start key not greater than {@code key}, or null. */
   public @Nullable RegionInfo floor(byte[] key) {
-    SortedTree.Node<RegionInfo> node = byStartKey.atOrBefore(key);
+    SortedTree.Node<RegionInfo> node = byStartKey.floorEntry(key);
     return node == null ? null : node.value;
   }
 
@@ -62,7 +62,7 @@ public final class RegionTree {
 
   /** The neighbour that ends where {@code region} starts, or null. */
   public @Nullable RegionInfo before(RegionInfo region) {
-    SortedTree.Node<RegionInfo> node = byStartKey.before(region.startKey());
+    SortedTree.Node<RegionInfo> node = byStartKey.lowerEntry(region.startKey());
     return node != null && Bytes.compare(node.value.endKey(), region.startKey()) == 0
         ? node.value
         : null;
@@ -119,6 +119,6 @@ public final class RegionTree {
 
   /** The region at position {@code rank}, counted from 0 in key order. */
   public RegionInfo at(int rank) {
-    return byStartKey.at(rank).value;
+    return byStartKey.getByRank(rank).value;
   }
 }

@@ -153,15 +153,15 @@ public record StoreInfo(
   }
 
   public boolean refusesLeaders() {
-    return constraints != null && constraints.refusesLeaders();
+    return constraints != null && constraints.rejectsLeaders();
   }
 
   public boolean refusesWrites() {
-    return constraints != null && constraints.refusesWrites();
+    return constraints != null && constraints.rejectsWrites();
   }
 
   public boolean refusesSnapshots() {
-    return constraints != null && constraints.refusesSnapshots();
+    return constraints != null && constraints.rejectsSnapshots();
   }
 
   public StoreInfo withMeta(Store changed) {

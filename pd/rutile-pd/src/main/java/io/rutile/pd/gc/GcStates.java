@@ -199,13 +199,13 @@ public final class GcStates {
   }
 
   public long txnSafePoint(GcScope scope) {
-    String text = meta.text(scope.txnSafePointPath());
+    String text = meta.getString(scope.txnSafePointPath());
     return text == null || text.isEmpty() ? 0 : parse(text, 10, scope.txnSafePointPath());
   }
 
   public long gcSafePoint(GcScope scope) {
     String path = scope.gcSafePointPath(paths);
-    String text = meta.text(path);
+    String text = meta.getString(path);
     return text == null || text.isEmpty() ? 0 : parse(text, 16, path);
   }
 
@@ -504,10 +504,10 @@ public final class GcStates {
   private void saveBarrier(String prefix, GcBarrier barrier) {
     String path = prefix + barrier.id();
     boolean exempt =
-        meta.pair(path) != null
-            || meta.count(paths.gcPrefix()) + meta.count(paths.keyspaceBarrierPrefix())
+        meta.getEntry(path) != null
+            || meta.countPrefix(paths.gcPrefix()) + meta.countPrefix(paths.keyspaceBarrierPrefix())
                 < MAX_EXEMPT_BARRIERS;
-    meta.limitedAbove(exempt ? EXEMPT_BARRIER_BYTES : 0).put(path, text(barrier));
+    meta.exemptUpTo(exempt ? EXEMPT_BARRIER_BYTES : 0).put(path, text(barrier));
   }
 
   /** Deletes a barrier and returns it, or null if there was none. */

@@ -92,7 +92,7 @@ final class RetentionClock {
   }
 
   private StoredState load(long nowMillis) {
-    String text = meta.text(PATH);
+    String text = meta.getString(PATH);
     if (text == null) {
       return new StoredState(nowMillis, List.of());
     }

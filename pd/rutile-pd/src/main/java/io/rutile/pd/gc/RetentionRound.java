@@ -46,7 +46,7 @@ public final class RetentionRound {
 
   /** Publishes the retention. Unless it is zero, stores reject reads below the safe point. */
   public void publish(Duration retention) {
-    String published = meta.text(RetentionKey.PATH);
+    String published = meta.getString(RetentionKey.PATH);
     String retentionMillis = Long.toString(retention.toMillis());
     if (retention.isZero() && published != null) {
       retentionClock.reset();

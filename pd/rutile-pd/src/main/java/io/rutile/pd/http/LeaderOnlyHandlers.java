@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.config.ConfigException;
 import io.rutile.pd.core.ClusterException;
@@ -54,7 +54,7 @@ public final class LeaderOnlyHandlers {
    * permit is not held while the body is sent.
    */
   HttpHandler scan(SessionHandler call) {
-    return handler((session, request) -> Scans.call(() -> call.handle(session, request)));
+    return handler((session, request) -> ScanLimiter.call(() -> call.handle(session, request)));
   }
 
   HttpHandler handler(SessionHandler call) {

@@ -120,7 +120,7 @@ public final class LeaderRedirect implements AutoCloseable {
    * for every request, so the connection can stay open.
    */
   void checkReceiver(HttpRequest request) {
-    String mismatch = check.refusal(request::header);
+    String mismatch = check.findMismatch(request::header);
     if (mismatch != null) {
       throw new HttpException(503, mismatch);
     }

@@ -54,7 +54,7 @@ public final class MonitorRoutes {
         .get(
             LoadHistory.PATH,
             leaderOnly.handler(
-                (session, request) -> monitor.history(session).page(request, clock.wallMillis())))
+                (session, request) -> monitor.history(session).serve(request, clock.wallMillis())))
         .get(
             API + "/log-backup",
             leaderOnly.handler(

@@ -60,7 +60,7 @@ public final class ProfileRoutes implements AutoCloseable {
 
   private HttpResponse profile(HttpRequest request, ProfileEvent event)
       throws InterruptedException {
-    return profiles.answer(request, event, DEFAULT_SECONDS, ProfilePages.Format.PPROF);
+    return profiles.serve(request, event, DEFAULT_SECONDS, ProfilePages.Format.PPROF);
   }
 
   /** Counts live objects by class. {@code go tool pprof} gets an allocation profile instead. */

@@ -1,6 +1,6 @@
 package io.rutile.pd.http;
 
-import io.rutile.base.config.Nearest;
+import io.rutile.base.config.SpellingSuggestions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -49,7 +49,7 @@ public record UnknownField(int line, String name, @Nullable String suggestion) {
               new UnknownField(
                   parser.currentTokenLocation().getLineNr(),
                   name,
-                  Nearest.to(name.toLowerCase(Locale.ROOT), known)));
+                  SpellingSuggestions.closestMatch(name.toLowerCase(Locale.ROOT), known)));
         }
       }
     }

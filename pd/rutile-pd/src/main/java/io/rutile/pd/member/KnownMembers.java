@@ -47,8 +47,8 @@ public final class KnownMembers implements PeerTransport {
   }
 
   @Override
-  public void members(List<MemberRecord> members) {
-    transport.members(members);
+  public void updateMembers(List<MemberRecord> members) {
+    transport.updateMembers(members);
     MemberIdentity next = saved.toBuilder().clearContacts().addAllContacts(members).build();
     if (hasParticipated(next) && !next.equals(saved)) {
       try {

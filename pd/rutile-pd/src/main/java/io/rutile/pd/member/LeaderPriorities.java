@@ -17,7 +17,7 @@ public final class LeaderPriorities {
   private LeaderPriorities() {}
 
   public static int of(MetaKv meta, long clusterId, long memberId) {
-    String stored = clusterId == 0 ? null : meta.text(path(clusterId, memberId));
+    String stored = clusterId == 0 ? null : meta.getString(path(clusterId, memberId));
     return stored == null ? 0 : Integer.parseInt(stored);
   }
 

@@ -105,7 +105,7 @@ public final class MemberPublisher implements AutoCloseable {
   public CompletionStage<Void> publish() {
     Leadership leadership = store.leadership();
     boolean leaderless = leadership.leaderId() == 0 || (leadership.leaderId() == self.getId() && !leadership.serving());
-    if (isPublished() || leaderless || store.isBlankFounder()) {
+    if (isPublished() || leaderless || store.isBlankInitialMember()) {
       return CompletableFuture.completedFuture(null);
     }
     MemberRecord record = peerUrlPublished ? withoutPeerUrls(self) : self;

@@ -89,7 +89,7 @@ public final class MemberRebuild {
     this.identity = tryLoad(identityFile).orElse(null);
     this.removingFile =
         new MessageFile<>(
-            self.directory().resolve(REMOVING_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
+            self.directory().resolve(REMOVING_FILE), MessageFile.IDENTITY_MAGIC, MemberIdentity.parser());
     this.pendingRemoval = tryLoad(removingFile).orElse(null);
     var snapshot = MemberFiles.snapshotFile(self.directory());
     this.knownMembers =

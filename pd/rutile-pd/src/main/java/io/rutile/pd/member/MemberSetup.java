@@ -58,7 +58,7 @@ public record MemberSetup(long groupId, long memberId, Bootstrap bootstrap) {
 
   static MessageFile<MemberIdentity> identityFile(Path directory) {
     return new MessageFile<>(
-        directory.resolve(IDENTITY_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
+        directory.resolve(IDENTITY_FILE), MessageFile.IDENTITY_MAGIC, MemberIdentity.parser());
   }
 
   /**
@@ -86,7 +86,7 @@ public record MemberSetup(long groupId, long memberId, Bootstrap bootstrap) {
     for (MemberRecord member : initialMembers) {
       if (member.getName().equals(name)) {
         return MemberIdentity.newBuilder()
-            .setGroupId(MemberIds.group(initialMembers, flags.token()))
+            .setGroupId(MemberIds.groupId(initialMembers, flags.token()))
             .setMemberId(member.getId())
             .build();
       }

@@ -1,7 +1,7 @@
 package io.rutile.pd.meta;
 
 import io.rutile.base.text.Texts;
-import io.rutile.meta.ParsedCopies;
+import io.rutile.meta.ParsedValueSize;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -26,12 +26,12 @@ public final class MetaPaths {
   }
 
   public String config() {
-    return root + ParsedCopies.CONFIG;
+    return root + ParsedValueSize.CONFIG;
   }
 
   /** The TTL overrides of the configuration. */
   public String temporaryConfig() {
-    return root + ParsedCopies.CONFIG + "_ttl";
+    return root + ParsedValueSize.CONFIG + "_ttl";
   }
 
   /** See {@link ReportedVersion}. */
@@ -48,7 +48,7 @@ public final class MetaPaths {
   }
 
   public String storePrefix() {
-    return root + ParsedCopies.STORES;
+    return root + ParsedValueSize.STORES;
   }
 
   public String store(long id) {
@@ -88,11 +88,11 @@ public final class MetaPaths {
   }
 
   public String schedulerPrefix() {
-    return root + ParsedCopies.SCHEDULERS;
+    return root + ParsedValueSize.SCHEDULERS;
   }
 
   public String rulePrefix() {
-    return root + ParsedCopies.RULES;
+    return root + ParsedValueSize.RULES;
   }
 
   public String rule(String groupId, String id) {
@@ -100,7 +100,7 @@ public final class MetaPaths {
   }
 
   public String ruleGroupPrefix() {
-    return root + ParsedCopies.RULE_GROUPS;
+    return root + ParsedValueSize.RULE_GROUPS;
   }
 
   public String ruleGroup(String id) {
@@ -113,7 +113,7 @@ public final class MetaPaths {
   }
 
   public String regionLabelPrefix() {
-    return root + ParsedCopies.REGION_LABELS;
+    return root + ParsedValueSize.REGION_LABELS;
   }
 
   public String replicationMode() {
@@ -145,7 +145,7 @@ public final class MetaPaths {
   }
 
   public String gcPrefix() {
-    return root + ParsedCopies.GC;
+    return root + ParsedValueSize.GC;
   }
 
   public String keyspaceGcSafePointPrefix() {
@@ -153,7 +153,7 @@ public final class MetaPaths {
   }
 
   public String keyspaceBarrierPrefix() {
-    return root + ParsedCopies.KEYSPACE_BARRIERS;
+    return root + ParsedValueSize.KEYSPACE_BARRIERS;
   }
 
   /** The prefixes that are followed by a formatted ID. */

@@ -61,7 +61,7 @@ public final class ControllerSettings {
       }
     });
     settings.put(COSTS_KEY, costs);
-    meta.limitedAbove(MetaKv.DOCUMENT_BYTES)
+    meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES)
         .put(KEY, JsonMapper.shared().writeValueAsBytes(settings));
   }
 

@@ -257,7 +257,7 @@ public final class ResourceGroups {
     Account created =
         new Account(
             new TokenBucket(limits.getFillRate(), limits.getBurstLimit(), INITIAL_TOKENS, now));
-    boolean shouldKeep = accounts.size() < MAX_ACCOUNTS || meta.pair(path) != null;
+    boolean shouldKeep = accounts.size() < MAX_ACCOUNTS || meta.getEntry(path) != null;
     return shouldKeep ? accounts.computeIfAbsent(path, _ -> created) : created;
   }
 

@@ -86,9 +86,9 @@ public final class CopyMerge {
     if (copy.clusterId() != session.clusterId()) {
       return;
     }
-    MetadataCopy.Seen seen = copy.seen();
+    MetadataCopy.Observation seen = copy.seen();
     boolean historyLost =
-        !LeaderHistory.parse(meta.text(MetadataKeys.HISTORY))
+        !LeaderHistory.parse(meta.getString(MetadataKeys.HISTORY))
             .includes(seen.leaderId(), seen.millis());
     session.ids().continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), historyLost);
     session

@@ -17,13 +17,13 @@ public final class LeaderRecords {
    * @param random the source of the term's ID
    */
   public static void begin(MetaKv meta, TimestampWindow window, long random) {
-    LeaderHistory history = LeaderHistory.parse(meta.text(MetadataKeys.HISTORY));
+    LeaderHistory history = LeaderHistory.parse(meta.getString(MetadataKeys.HISTORY));
     meta.exempt().put(MetadataKeys.HISTORY, history.succeededBy(random | 1, window.load()).text());
   }
 
   /** Publishes how far the TSO is ahead of PD's clock, so that stores can correct for it. */
   public static void publishSkew(MetaKv meta, long skewMillis) {
-    String published = meta.text(MetadataKeys.TSO_AHEAD);
+    String published = meta.getString(MetadataKeys.TSO_AHEAD);
     String rounded = Long.toString(skewMillis / SKEW_STEP_MILLIS * SKEW_STEP_MILLIS);
     if (skewMillis == 0 && published != null) {
       meta.delete(MetadataKeys.TSO_AHEAD);

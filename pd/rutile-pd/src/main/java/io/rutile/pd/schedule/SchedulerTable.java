@@ -240,7 +240,7 @@ public final class SchedulerTable {
    */
   private void save(String name, Map<String, Object> newSettings) {
     boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));
-    save(perRange ? meta : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, newSettings);
+    save(perRange ? meta : meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES), name, newSettings);
   }
 
   private void save(MetaKv target, String name, Map<String, Object> newSettings) {

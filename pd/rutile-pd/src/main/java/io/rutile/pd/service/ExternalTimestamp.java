@@ -10,7 +10,7 @@ final class ExternalTimestamp {
 
   static long get(LeaderSession session) {
     session.cluster();
-    String stored = session.meta().text(session.paths().externalTimestamp());
+    String stored = session.meta().getString(session.paths().externalTimestamp());
     return stored == null ? 0 : Long.parseUnsignedLong(stored, 16);
   }
 

@@ -84,7 +84,7 @@ final class GlobalConfigCalls {
     RequestLimits.checkBatch("names", request.getNamesCount());
     long bytes = 0;
     for (String name : request.getNamesList()) {
-      KeyValue pair = session.meta().pair(key(path(requested), name));
+      KeyValue pair = session.meta().getEntry(key(path(requested), name));
       bytes += pair == null ? 0 : pair.getValue().size();
       RequestLimits.checkExpanded(bytes);
       response.addItems(pair == null ? missing(name) : item(pair.getValue(), MetaKv.key(name)));
@@ -124,7 +124,7 @@ final class GlobalConfigCalls {
   private record Responses(LeaderSession session)
       implements WatchCall.Encoder<WatchGlobalConfigResponse> {
     @Override
-    public WatchGlobalConfigResponse events(long revision, List<Event> events) {
+    public WatchGlobalConfigResponse onEvents(long revision, List<Event> events) {
       WatchGlobalConfigResponse.Builder response =
           WatchGlobalConfigResponse.newBuilder().setHeader(header()).setRevision(revision);
       for (Event event : events) {
@@ -142,7 +142,7 @@ final class GlobalConfigCalls {
     }
 
     @Override
-    public WatchGlobalConfigResponse compacted(long compactRevision) {
+    public WatchGlobalConfigResponse onCompacted(long compactRevision) {
       return WatchGlobalConfigResponse.newBuilder()
           .setHeader(
               Gate.error(

@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.WatchSpec;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.Stored;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesRequest;
@@ -71,7 +71,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   @Override
   public void getAllKeyspaces(
       GetAllKeyspacesRequest request, StreamObserver<GetAllKeyspacesResponse> out) {
-    Scans.run(() ->
+    ScanLimiter.run(() ->
         gate.handle(
             out,
             request.getHeader(),
@@ -108,7 +108,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   @Override
   public void watchKeyspaces(
       WatchKeyspacesRequest request, StreamObserver<WatchKeyspacesResponse> observer) {
-    Scans.run(() -> startWatch(request, observer));
+    ScanLimiter.run(() -> startWatch(request, observer));
   }
 
   private void startWatch(
@@ -137,7 +137,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   private record Responses(ResponseHeader header)
       implements WatchCall.Encoder<WatchKeyspacesResponse> {
     @Override
-    public WatchKeyspacesResponse events(long revision, List<Event> events) {
+    public WatchKeyspacesResponse onEvents(long revision, List<Event> events) {
       WatchKeyspacesResponse.Builder response =
           WatchKeyspacesResponse.newBuilder().setHeader(header);
       for (Event event : events) {
@@ -157,7 +157,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
      * ends.
      */
     @Override
-    public WatchKeyspacesResponse compacted(long compactRevision) {
+    public WatchKeyspacesResponse onCompacted(long compactRevision) {
       return WatchKeyspacesResponse.newBuilder().setHeader(header).build();
     }
   }

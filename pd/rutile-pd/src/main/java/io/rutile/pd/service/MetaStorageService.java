@@ -5,7 +5,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStore;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.WatchSpec;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.proto.etcdserverpb.DeleteRangeResponse;
 import io.rutile.proto.etcdserverpb.RangeRequest;
@@ -50,7 +50,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
         .build();
   }
 
-  private static ResponseHeader compacted(LeaderSession session, String message) {
+  private static ResponseHeader onCompacted(LeaderSession session, String message) {
     return ResponseHeader.newBuilder()
         .setClusterId(session.clusterId())
         .setRevision(session.meta().store().revision())
@@ -83,7 +83,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
             return call.apply(session);
           } catch (MetaStoreException e) {
             if (e.kind() == MetaStoreException.Kind.COMPACTED) {
-              return errorResponse.apply(compacted(session, String.valueOf(e.getMessage())));
+              return errorResponse.apply(onCompacted(session, String.valueOf(e.getMessage())));
             }
             throw e;
           }
@@ -98,7 +98,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
       out.onError(Gate.status(e));
       return;
     }
-    Scans.runIf(!request.getRangeEnd().isEmpty(), () -> read(request, out));
+    ScanLimiter.runLimitedIf(!request.getRangeEnd().isEmpty(), () -> read(request, out));
   }
 
   private void read(GetRequest request, StreamObserver<GetResponse> out) {
@@ -192,7 +192,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
 
   private record Responses(LeaderSession session) implements WatchCall.Encoder<WatchResponse> {
     @Override
-    public WatchResponse events(long revision, List<io.rutile.proto.mvccpb.Event> events) {
+    public WatchResponse onEvents(long revision, List<io.rutile.proto.mvccpb.Event> events) {
       WatchResponse.Builder response =
           WatchResponse.newBuilder().setHeader(header(session, revision));
       for (io.rutile.proto.mvccpb.Event event : events) {
@@ -212,10 +212,10 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
     }
 
     @Override
-    public WatchResponse compacted(long compactRevision) {
+    public WatchResponse onCompacted(long compactRevision) {
       return WatchResponse.newBuilder()
           .setHeader(
-              MetaStorageService.compacted(
+              MetaStorageService.onCompacted(
                   session, "etcdserver: mvcc: required revision has been compacted"))
           .setCompactRevision(compactRevision)
           .build();

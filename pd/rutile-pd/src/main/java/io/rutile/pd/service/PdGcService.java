@@ -1,7 +1,7 @@
 package io.rutile.pd.service;
 
 import io.grpc.stub.StreamObserver;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.proto.pdpb.AdvanceGCSafePointRequest;
 import io.rutile.proto.pdpb.AdvanceGCSafePointResponse;
 import io.rutile.proto.pdpb.AdvanceTxnSafePointRequest;
@@ -110,7 +110,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void getAllGCSafePointV2(
       GetAllGCSafePointV2Request request, StreamObserver<GetAllGCSafePointV2Response> out) {
-    Scans.run(() ->
+    ScanLimiter.run(() ->
         gate.handle(
             out,
             request.getHeader(),
@@ -189,7 +189,7 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void getAllKeyspacesGCStates(
       GetAllKeyspacesGCStatesRequest request, StreamObserver<GetAllKeyspacesGCStatesResponse> out) {
-    Scans.run(() ->
+    ScanLimiter.run(() ->
         gate.handle(
             out,
             request.getHeader(),

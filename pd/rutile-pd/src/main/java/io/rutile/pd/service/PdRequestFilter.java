@@ -53,7 +53,7 @@ public final class PdRequestFilter implements RequestFilter {
       case ScatterRegionRequest scatter -> checkScatter(tenant, scatter);
       // Every Go client opens this stream, but only those that use resource groups send on it.
       case TokenBucketsRequest _ -> throw tenant.deny("use resource groups", Right.ADMIN);
-      default -> throw RequestFilter.refusal(tenant, request);
+      default -> throw RequestFilter.unsupportedRequest(tenant, request);
     }
     return request;
   }
@@ -72,7 +72,7 @@ public final class PdRequestFilter implements RequestFilter {
       boolean denied =
           region == null
               ? tenant.privileges().writable().ranges().isEmpty()
-              : tenant.privileges().writable().within(userKeys(region)).isEmpty();
+              : tenant.privileges().writable().intersect(userKeys(region)).isEmpty();
       if (denied) {
         throw tenant.deny("scatter region " + id);
       }

@@ -2,7 +2,7 @@ package io.rutile.pd.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.member.MemberDirectory;
@@ -85,7 +85,7 @@ import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
 import io.rutile.proto.pdpb.WatchGlobalConfigRequest;
 import io.rutile.proto.pdpb.WatchGlobalConfigResponse;
-import io.rutile.rpc.server.EachCall;
+import io.rutile.rpc.server.RequestResponseStream;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
@@ -282,7 +282,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public void scanRegions(ScanRegionsRequest request, StreamObserver<ScanRegionsResponse> out) {
-    Scans.runIf(
+    ScanLimiter.runLimitedIf(
         RegionScan.isLarge(request.getLimit()),
         () ->
             gate.handleRegionLookup(
@@ -295,7 +295,7 @@ public final class PdService extends PdGcService {
   @Override
   public void batchScanRegions(
       BatchScanRegionsRequest request, StreamObserver<BatchScanRegionsResponse> out) {
-    Scans.runIf(
+    ScanLimiter.runLimitedIf(
         RegionScan.isLarge(request.getLimit()),
         () ->
             gate.handleRegionLookup(
@@ -307,7 +307,7 @@ public final class PdService extends PdGcService {
 
   @Override
   public StreamObserver<QueryRegionRequest> queryRegion(StreamObserver<QueryRegionResponse> out) {
-    return new EachCall<>(out, this::handleQuery, Gate::status);
+    return new RequestResponseStream<>(out, this::handleQuery, Gate::status);
   }
 
   private QueryRegionResponse handleQuery(QueryRegionRequest request) {
@@ -460,7 +460,7 @@ public final class PdService extends PdGcService {
   @Override
   public void loadGlobalConfig(
       LoadGlobalConfigRequest request, StreamObserver<LoadGlobalConfigResponse> out) {
-    Scans.run(() -> Gate.reply(out, () -> GlobalConfigCalls.load(gate.leader(), request)));
+    ScanLimiter.run(() -> Gate.reply(out, () -> GlobalConfigCalls.load(gate.leader(), request)));
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.rutile.pd.service;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.pdpb.KeyRange;
@@ -50,7 +50,7 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
         return scan;
       }
       long pauseNanos = pauseMillis * 1_000_000;
-      Scans.pause(() -> LockSupport.parkNanos(pauseNanos));
+      ScanLimiter.runWithoutPermit(() -> LockSupport.parkNanos(pauseNanos));
     }
   }
 

@@ -2,7 +2,7 @@ package io.rutile.pd.service;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.rutile.meta.etcd.Scans;
+import io.rutile.meta.etcd.ScanLimiter;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.resource.ResourceGroupException;
@@ -23,7 +23,7 @@ import io.rutile.proto.resourcemanager.TokenBucketRequest;
 import io.rutile.proto.resourcemanager.TokenBucketResponse;
 import io.rutile.proto.resourcemanager.TokenBucketsRequest;
 import io.rutile.proto.resourcemanager.TokenBucketsResponse;
-import io.rutile.rpc.server.EachCall;
+import io.rutile.rpc.server.RequestResponseStream;
 import java.util.List;
 
 /** The service {@code resource_manager.ResourceManager}. Only the leader serves it. */
@@ -56,7 +56,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
   @Override
   public void listResourceGroups(
       ListResourceGroupsRequest request, StreamObserver<ListResourceGroupsResponse> out) {
-    Scans.run(() ->
+    ScanLimiter.run(() ->
         Gate.reply(
             out,
             () ->
@@ -135,7 +135,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
   @Override
   public StreamObserver<TokenBucketsRequest> acquireTokenBuckets(
       StreamObserver<TokenBucketsResponse> out) {
-    return new EachCall<>(out, this::acquire, Gate::status);
+    return new RequestResponseStream<>(out, this::acquire, Gate::status);
   }
 
   /**

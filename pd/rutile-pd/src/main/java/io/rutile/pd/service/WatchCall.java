@@ -19,9 +19,9 @@ final class WatchCall<R extends MessageLite> implements WatchListener {
 
   /** Builds the watch responses of one protocol. */
   interface Encoder<R> {
-    R events(long revision, List<Event> events);
+    R onEvents(long revision, List<Event> events);
 
-    R compacted(long compactRevision);
+    R onCompacted(long compactRevision);
   }
 
   private final ResponseQueue<R> queue;
@@ -53,13 +53,13 @@ final class WatchCall<R extends MessageLite> implements WatchListener {
   }
 
   @Override
-  public boolean events(long revision, List<Event> events) {
-    return queue.offer(encoder.events(revision, events));
+  public boolean onEvents(long revision, List<Event> events) {
+    return queue.offer(encoder.onEvents(revision, events));
   }
 
   @Override
-  public void compacted(long compactRevision) {
-    queue.offer(encoder.compacted(compactRevision));
+  public void onCompacted(long compactRevision) {
+    queue.offer(encoder.onCompacted(compactRevision));
     queue.complete();
   }
 }

@@ -30,7 +30,7 @@ public final class ImportedData {
   public ImportedData(Path directory) {
     this.file =
         new MessageFile<>(
-            directory.resolve("inheritance"), MessageFile.INHERITANCE, RangeResponse.parser());
+            directory.resolve("inheritance"), MessageFile.TAKEOVER_MAGIC, RangeResponse.parser());
   }
 
   public boolean exists() {

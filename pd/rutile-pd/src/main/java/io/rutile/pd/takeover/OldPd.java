@@ -243,7 +243,7 @@ public final class OldPd implements AutoCloseable {
     ByteString regions = MetaKv.key(new MetaPaths(clusterId).regionPrefix());
     ByteString zero = ByteString.copyFrom(new byte[1]);
     RangeRequest.Builder next =
-        RangeRequest.newBuilder().setKey(zero).setRangeEnd(KeyRanges.TO_LAST);
+        RangeRequest.newBuilder().setKey(zero).setRangeEnd(KeyRanges.UNBOUNDED_END);
     List<KeyValue> readAllKeys = new ArrayList<>();
     while (true) {
       RangeResponse page =

@@ -40,7 +40,7 @@ class RetentionRoundTest {
   @Test
   void locksAreResolvedBeforeEitherSafePointMoves() {
     advance(upTo -> {
-      assertThat(meta.text(RetentionKey.PATH)).isEqualTo("600000");
+      assertThat(meta.getString(RetentionKey.PATH)).isEqualTo("600000");
       assertThat(gc.txnSafePoint(ALL)).isZero();
       assertThat(gc.gcSafePoint(ALL)).isZero();
       return upTo;

@@ -35,12 +35,12 @@ class KeyDigitsTest {
     KeyDigits.migrate(meta, paths);
 
     for (int i = 0; i < LANGUAGES.size(); i++) {
-      assertThat(meta.text(paths.store(i + 1))).isEqualTo("store " + (i + 1));
-      assertThat(meta.text(paths.storeWeight(i + 1))).isEqualTo("2.0 " + i);
+      assertThat(meta.getString(paths.store(i + 1))).isEqualTo("store " + (i + 1));
+      assertThat(meta.getString(paths.storeWeight(i + 1))).isEqualTo("2.0 " + i);
     }
     assertThat(meta.prefix(paths.storePrefix())).hasSize(LANGUAGES.size());
-    assertThat(meta.text(paths.keyspaceMetaPrefix() + "00000003")).isEqualTo("keyspace");
-    assertThat(meta.text(paths.keyspaceBarrierPrefix() + "00000003/br-" + keyspace))
+    assertThat(meta.getString(paths.keyspaceMetaPrefix() + "00000003")).isEqualTo("keyspace");
+    assertThat(meta.getString(paths.keyspaceBarrierPrefix() + "00000003/br-" + keyspace))
         .isEqualTo("barrier");
   }
 
@@ -55,8 +55,8 @@ class KeyDigitsTest {
 
     KeyDigits.migrate(meta, paths);
 
-    assertThat(meta.text(paths.store(1))).isEqualTo("newer");
-    assertThat(meta.text(paths.store(2))).isEqualTo("newer");
+    assertThat(meta.getString(paths.store(1))).isEqualTo("newer");
+    assertThat(meta.getString(paths.store(2))).isEqualTo("newer");
     assertThat(meta.prefix(paths.storePrefix())).hasSize(2);
   }
 }

@@ -173,7 +173,7 @@ public final class GrpcClusterClient implements ClusterClient {
     resolved.addAll(
         Futures.await(
             new LockResolver(router)
-                .clearForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT))));
+                .resolveForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT))));
   }
 
   @Override

@@ -33,7 +33,7 @@ record BackupTask(
   SstCompression compression() {
     SstCompression.Type type =
         switch (request.getCompressionType()) {
-          case UNKNOWN, UNRECOGNIZED -> SstCompression.Type.FAMILY;
+          case UNKNOWN, UNRECOGNIZED -> SstCompression.Type.CF_DEFAULT;
           case LZ4 -> SstCompression.Type.LZ4;
           case SNAPPY -> SstCompression.Type.SNAPPY;
           case ZSTD -> SstCompression.Type.ZSTD;

@@ -93,7 +93,7 @@ final class Format {
           snapshot, range, request.getStartVersion(), request.getEndVersion(), memory);
     }
     ReadOptions noCache = ReadOptions.DEFAULT.withFillCache(false);
-    InPlaceCursor cursor = snapshot.inPlace(family(), range.start(), range.end(), noCache);
+    InPlaceCursor cursor = snapshot.inPlaceCursor(family(), range.start(), range.end(), noCache);
     return new RawRows(cursor, family(), entries, convert, nowSeconds, memory);
   }
 }

@@ -23,7 +23,7 @@ public final class MemoryReservation implements AutoCloseable {
     private static final long serialVersionUID = 1;
 
     private ExhaustedException(MemoryQuota quota) {
-      super("KV:Backup:ResourceNotEnough", ErrorCategory.RETRY_LATER, quota.refusal());
+      super("KV:Backup:ResourceNotEnough", ErrorCategory.RETRY_LATER, quota.quotaExceededMessage());
     }
   }
 

@@ -120,7 +120,7 @@ public final class SealedKeys {
 
   private static Optional<byte[]> open(EncryptedContent copy, MasterKeySource source) {
     ByteString sealed = field(copy, NONCE).concat(copy.getContent()).concat(field(copy, TAG));
-    return source.openingKey(wrappedKey(copy)).flatMap(key -> key.open(sealed.toByteArray()));
+    return source.unsealingKey(wrappedKey(copy)).flatMap(key -> key.open(sealed.toByteArray()));
   }
 
   private static @Nullable WrappedKey wrappedKey(EncryptedContent copy) {

@@ -1,6 +1,6 @@
 package io.rutile.backup.storage;
 
-import io.rutile.base.config.Nearest;
+import io.rutile.base.config.SpellingSuggestions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +26,7 @@ final class UrlOptions {
       if (names.contains(name)) {
         given.putIfAbsent(name, parts.length < 2 ? "" : StorageUrl.unescape(parts[1], name));
       } else if (name.length() >= TYPO_LENGTH_MIN
-          && Nearest.to(name, names) instanceof String meant) {
+          && SpellingSuggestions.closestMatch(name, names) instanceof String meant) {
         throw StorageUrl.invalid("unknown option " + name + "; did you mean " + meant + "?");
       }
     }

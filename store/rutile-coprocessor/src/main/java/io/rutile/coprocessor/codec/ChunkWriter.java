@@ -70,7 +70,7 @@ public final class ChunkWriter {
   }
 
   private static void writeLongs(Column column, int rows, ByteWriter out) {
-    int at = out.leave(rows * Long.BYTES);
+    int at = out.reserve(rows * Long.BYTES);
     byte[] bytes = out.array();
     for (int row = 0; row < rows; row++, at += Long.BYTES) {
       put(bytes, at, column.isNull(row) ? 0 : column.longAt(row));
@@ -121,7 +121,7 @@ public final class ChunkWriter {
   }
 
   private static void writeBytes(Column column, int rows, ByteWriter out) {
-    int at = out.leave((rows + 1) * Long.BYTES);
+    int at = out.reserve((rows + 1) * Long.BYTES);
     byte[] bytes = out.array();
     long end = 0;
     put(bytes, at, 0);

@@ -139,7 +139,7 @@ public final class StoreRequestFilter implements RequestFilter {
           writable(tenant)
               .inColumnFamily(delete.getCf())
               .require(delete.getStartKey(), delete.getEndKey());
-      default -> throw RequestFilter.refusal(tenant, request);
+      default -> throw RequestFilter.unsupportedRequest(tenant, request);
     }
   }
 

@@ -76,13 +76,13 @@ final class TenantScans {
       return requested;
     }
     Optional<KeyRange> region = regionRange(context, encoded);
-    if (keys.allowed().within(range).isEmpty()
+    if (keys.allowed().intersect(range).isEmpty()
         && region.isPresent()
         && !startsAtBoundary(requested, region.get())) {
       throw keys.deny(range, "");
     }
     KeyRange inRegion = range.intersection(region.orElse(KeyRange.ALL));
-    List<KeyRange> parts = keys.allowed().within(inRegion);
+    List<KeyRange> parts = keys.allowed().intersect(inRegion);
     if (parts.size() > 1) {
       // Serving only the first range would tell the client that the region has no more keys.
       throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");

@@ -29,7 +29,7 @@ final class Addresses {
    * @param remedy the setting that the error message tells the operator to change
    */
   static void requireReachable(String item, String address, String remedy) {
-    if (WildcardHost.is(address.substring(0, address.lastIndexOf(':')))) {
+    if (WildcardHost.isWildcard(address.substring(0, address.lastIndexOf(':')))) {
       throw new ConfigException(
           item
               + " = \""

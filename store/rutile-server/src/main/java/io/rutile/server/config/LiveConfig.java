@@ -66,7 +66,7 @@ public final class LiveConfig implements OnlineConfig {
   /** The settings that differ from their defaults, with their values. */
   public Map<String, @Nullable Object> unusual() {
     Map<String, @Nullable Object> values = mapper.values(current);
-    values.keySet().retainAll(mapper.differences(current, mapper.defaults()));
+    values.keySet().retainAll(mapper.changedKeys(current, mapper.defaults()));
     return values;
   }
 
@@ -120,7 +120,7 @@ public final class LiveConfig implements OnlineConfig {
    */
   private void save(Path target, TikvConfig changed, Set<String> keys) {
     Map<String, String> lines = new LinkedHashMap<>();
-    keys.forEach(key -> lines.put(key, mapper.toml(changed, key)));
+    keys.forEach(key -> lines.put(key, mapper.toToml(changed, key)));
     try {
       ConfigFile.set(target, lines, this::requireLoadable);
     } catch (ConfigException e) {
@@ -149,7 +149,7 @@ public final class LiveConfig implements OnlineConfig {
   private void log(TikvConfig before, TikvConfig after, boolean persisted) {
     Map<String, @Nullable Object> old = mapper.values(before);
     Map<String, @Nullable Object> now = mapper.values(after);
-    for (String key : mapper.differences(before, after)) {
+    for (String key : mapper.changedKeys(before, after)) {
       LOG.atInfo()
           .addKeyValue("item", key)
           .addKeyValue("from", old.get(key))
@@ -175,8 +175,8 @@ public final class LiveConfig implements OnlineConfig {
             .collect(Collectors.toCollection(TreeSet::new));
     Map<String, @Nullable Object> values = mapper.values(read.config());
     Map<String, String> changes = new LinkedHashMap<>();
-    for (String key : mapper.differences(current, read.config())) {
-      if (online.contains(key) && !read.open().contains(key)) {
+    for (String key : mapper.changedKeys(current, read.config())) {
+      if (online.contains(key) && !read.pendingKeys().contains(key)) {
         changes.put(key, String.valueOf(values.get(key)));
       }
     }

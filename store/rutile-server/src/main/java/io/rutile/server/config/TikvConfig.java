@@ -167,12 +167,12 @@ public record TikvConfig(
     Draft<TikvConfig> draft = withRegionLimits(file.with(items));
     draft.config().server.requireReachable(draft.config().security.tls().isPresent());
     RegionLimits.requirePartsFit(draft.config().raftstore.split());
-    return draft.complete(draft.config().derived(machine, draft.open()));
+    return draft.complete(draft.config().derived(machine, draft.pendingKeys()));
   }
 
   /** Derives the region limits that are not set; they do not depend on the machine. */
   static Draft<TikvConfig> withRegionLimits(Draft<TikvConfig> draft) {
-    return draft.withDerived(RegionLimits.derived(draft.config().raftstore.split(), draft.open()));
+    return draft.withDerived(RegionLimits.derived(draft.config().raftstore.split(), draft.pendingKeys()));
   }
 
   /**
@@ -196,7 +196,7 @@ public record TikvConfig(
     items.put("raftstore.store-pool-size", String.valueOf(storeLoops));
     items.put(
         "raftstore.apply-pool-size",
-        String.valueOf(Math.clamp(cores / 4, 2, WriteBatch.LANES_MAX)));
+        String.valueOf(Math.clamp(cores / 4, 2, WriteBatch.MAX_LANES)));
     items.put("server.grpc-raft-conn-num", String.valueOf(Math.clamp(storeLoops / 2, 1, 4)));
     // A low limit forces early memtable flushes; a high one slows restarts, which replay the WAL.
     items.put(

@@ -122,7 +122,7 @@ final class Backend {
 
   void retire() {
     up = false;
-    channels.forget(target);
+    channels.closeChannels(target);
   }
 
   private final class Probe implements StreamObserver<HealthCheckResponse> {

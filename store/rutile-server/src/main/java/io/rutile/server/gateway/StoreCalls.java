@@ -139,7 +139,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
       }
       // The server has charged the request to the quota, until the call ends.
       int bytes = request.length;
-      if (!MemoryQuota.fitsShare(
+      if (!MemoryQuota.fitsFairShare(
           store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes() + bytes)) {
         onward = Messages.refuse(call, Status.RESOURCE_EXHAUSTED, FULL);
         return;

@@ -160,7 +160,7 @@ public final class JoinCheck {
         new ClusterStore("this store", StoreProgram.RUTILE, ReleaseVersion.CURRENT.toString());
     List<String> obstacles = new ArrayList<>();
     for (Store store : stores) {
-      MixedCluster.refusal(joining, describe(store)).ifPresent(obstacles::add);
+      MixedCluster.incompatibility(joining, describe(store)).ifPresent(obstacles::add);
     }
     tikvSettings()
         .forEach((id, settings) ->

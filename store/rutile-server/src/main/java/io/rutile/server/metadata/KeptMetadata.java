@@ -91,7 +91,7 @@ public final class KeptMetadata {
   /** Sets the store's cluster, and drops any metadata of a different cluster. */
   public synchronized void join(long cluster) {
     if (clusterId != cluster) {
-      MetadataCopy.Seen nothing = new MetadataCopy.Seen(0, 0, 0, 0, 0);
+      MetadataCopy.Observation nothing = new MetadataCopy.Observation(0, 0, 0, 0, 0);
       safePoints.clear();
       restore(
           new MetadataCopy(cluster, 0, nothing, Policy.getDefaultInstance(), Map.of(), Map.of()));
@@ -162,8 +162,8 @@ public final class KeptMetadata {
       }
       long silentMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - lastSyncNanos);
       highestSavedId = Math.max(highestSavedId, Math.max(localId, storeId));
-      MetadataCopy.Seen seen =
-          new MetadataCopy.Seen(
+      MetadataCopy.Observation seen =
+          new MetadataCopy.Observation(
               leaderId,
               seenMillis,
               Math.max(boundMillis + silentMillis, readMillis + 1),

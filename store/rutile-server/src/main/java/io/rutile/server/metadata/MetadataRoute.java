@@ -22,7 +22,7 @@ public final class MetadataRoute {
 
   public MetadataRoute(KeptMetadata kept, Clock clock) {
     this.kept = kept;
-    this.readers = new AccessControl(clock, RequestFilter.REFUSE_ALL);
+    this.readers = new AccessControl(clock, RequestFilter.REJECT_ALL);
   }
 
   public void addTo(Router router) {

@@ -39,9 +39,9 @@ public record DiskMetrics(KvEngine engine, SegmentRaftLog log, DiskSpace space)
     }
     long logBytes = log.usedBytes();
     sink.put("tikv_engine_size_bytes", Map.of("db", "raft", "type", "default"), logBytes);
-    SegmentRaftLog.Contents contents = log.contents();
+    SegmentRaftLog.Stats contents = log.stats();
     sink.put("raft_engine_log_file_count", APPEND_QUEUE, contents.files());
-    sink.put("raft_engine_recycled_file_count", APPEND_QUEUE, contents.spareFiles());
+    sink.put("raft_engine_recycled_file_count", APPEND_QUEUE, contents.recycledFiles());
     sink.put("raft_engine_log_entry_count", APPEND_QUEUE, contents.entries());
     sink.put(STORE_SIZE, Map.of("type", "capacity"), space.capacityBytes());
     sink.put(STORE_SIZE, Map.of("type", "available"), space.availableBytes());

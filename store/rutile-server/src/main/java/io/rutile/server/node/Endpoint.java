@@ -36,7 +36,7 @@ record Endpoint(String host, int port, String advertised) {
    * address.
    */
   String advertisedBeside(String other, int actualPort) {
-    return advertised.isEmpty() && WildcardHost.is(host)
+    return advertised.isEmpty() && WildcardHost.isWildcard(host)
         ? withPort(other, actualPort)
         : advertisedAt(actualPort);
   }

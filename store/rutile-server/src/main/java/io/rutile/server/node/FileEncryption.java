@@ -39,21 +39,21 @@ public final class FileEncryption {
    * @throws io.rutile.engine.crypt.KmsException if the master key's KMS is unavailable
    */
   public static @Nullable FileKeys prepare(TikvConfig config, Clock clock) throws IOException {
-    boolean encrypted = config.encryption().encrypts();
+    boolean encrypted = config.encryption().isEnabled();
     if (encrypted) {
       Platform.requireForEncryption();
-    } else if (!FileKeys.exist(dataDir(config)) && !isCurrentEncrypted(config)) {
+    } else if (!FileKeys.hasKeyFile(dataDir(config)) && !isCurrentEncrypted(config)) {
       return null;
     }
-    try (DirectoryLock _ = DirectoryLock.take(Files.createDirectories(config.raftLogDir()))) {
+    try (DirectoryLock _ = DirectoryLock.acquire(Files.createDirectories(config.raftLogDir()))) {
       Map<Long, Path> inUse = new HashMap<>();
       fileSets(config).forEach(set -> inUse.putAll(Conversion.keysInUse(set.directory, set.names)));
-      FileKeys keys = config.encryption().keys(dataDir(config), inUse, CloudKms::new, clock);
+      FileKeys keys = config.encryption().openKeys(dataDir(config), inUse, CloudKms::new, clock);
       if (keys == null) {
         return null;
       }
       if (isCurrentEncrypted(config)) {
-        EngineDirectory.requireRightKeys(config.engineDir(), keys);
+        EngineDirectory.verifyKeys(config.engineDir(), keys);
       }
       if (encrypted && config.encryption().previousMasterKey().isSet()) {
         // An AWS alias also decrypts what the previous key wrapped, so the data keys may still be
@@ -73,7 +73,7 @@ public final class FileEncryption {
         Conversion.keysInUse(config.engineDir(), EngineDirectory::isEncryptable);
     return inUse.isEmpty()
         ? null
-        : config.encryption().keys(dataDir(config), inUse, CloudKms::new, clock);
+        : config.encryption().openKeys(dataDir(config), inUse, CloudKms::new, clock);
   }
 
   private static List<FileSet> fileSets(TikvConfig config) {

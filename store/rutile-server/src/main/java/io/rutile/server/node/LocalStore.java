@@ -53,7 +53,7 @@ public final class LocalStore {
 
   /** Stops stores from changing how this process exits, unless one is still open at shutdown. */
   public static void leaveExitToHost() {
-    ExitHandler.leaveToHost();
+    ExitHandler.markEmbedded();
   }
 
   /** Starts the store inside an application's JVM, without changing its log level. */

@@ -32,7 +32,7 @@ record NodeContext(
     MemoryQuota memory = new MemoryQuota(config.grpc().memoryQuotaBytes());
     var context =
         new NodeContext(live, config, Clock.system(), metrics, memory, fatal, new ArrayDeque<>());
-    context.follow(now -> metrics.setBrief(now.server().simplifyMetrics()));
+    context.follow(now -> metrics.setOmitZeroSeries(now.server().simplifyMetrics()));
     context.follow(now -> memory.setLimitBytes(now.grpc().memoryQuotaBytes()));
     return context;
   }

@@ -7,7 +7,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
-import io.rutile.engine.api.DiskUse;
+import io.rutile.engine.api.EngineDiskUsage;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.index.IndexedEngine;
@@ -90,7 +90,7 @@ record StoreData(
             config.storage().capacityBytes(),
             config.storage().reservedBytes(),
             () -> {
-              DiskUse data = engine.diskUse();
+              EngineDiskUsage data = engine.diskUsage();
               return new FileDiskSpace.Use(
                   data.usedBytes() + log.usedBytes(), FLUSH_NEEDS * data.unflushedBytes());
             });

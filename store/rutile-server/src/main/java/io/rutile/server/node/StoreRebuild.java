@@ -105,7 +105,7 @@ public final class StoreRebuild {
     try (TlsIdentity tls = config.security().tls().map(TlsIdentity::load).orElse(null);
         EventLoops loops = EventLoops.create("rebuild", 1);
         ChannelPool channels = new ChannelPool(ChannelOptions.of(tls), loops);
-        DirectoryLock _ = DirectoryLock.take(config.raftLogDir());
+        DirectoryLock _ = DirectoryLock.acquire(config.raftLogDir());
         HttpServer _ = answerProbes(loops, tls);
         PdClient pd =
             PdConnector.connect(

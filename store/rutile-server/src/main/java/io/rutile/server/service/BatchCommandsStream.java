@@ -84,7 +84,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicBoolean paused = new AtomicBoolean();
   private final Runnable unregister;
-  private final @Nullable Caller caller = Caller.ofStream();
+  private final @Nullable Caller caller = Caller.ofCurrentStream();
 
   private final @Nullable DirectStream direct = DirectStream.ofCurrentCall();
   private final JavaClients javaClients = JavaClients.ofCurrentCall();
@@ -106,7 +106,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     call.request(1);
     this.unregister = context.streams().add(this::end);
     if (direct != null) {
-      direct.receiveWith(this::receive);
+      direct.setReceiver(this::receive);
     }
   }
 
@@ -168,7 +168,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         answer(work, count);
       } else {
         refused = true;
-        writer.fail(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+        writer.fail(Status.RESOURCE_EXHAUSTED.withDescription(memory.quotaExceededMessage()));
         memory.release(work.admitted ? work.memoryBytes : 0);
       }
     } finally {
@@ -193,7 +193,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           context.inlineLoop().get(),
           () -> serve(work, count));
     } else {
-      work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
+      work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().quotaExceededMessage()));
     }
     if (!refused) {
       context.metrics().requestFrame(count);
@@ -303,8 +303,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       MemoryQuota memory = context.memory();
       RegionErrorException error =
           skipped.excessiveBytes() > 0
-              ? RegionErrors.requestTooLarge(memory.tooLarge(skipped.excessiveBytes()))
-              : RegionErrors.serverIsBusy(memory.refusal());
+              ? RegionErrors.requestTooLarge(memory.tooLargeMessage(skipped.excessiveBytes()))
+              : RegionErrors.serverIsBusy(memory.quotaExceededMessage());
       Command<?, ?> command = commands.of(skipped.command());
       if (command == null) {
         writer.add(frame.id(index), Response.getDefaultInstance());

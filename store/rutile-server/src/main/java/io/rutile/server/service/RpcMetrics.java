@@ -160,7 +160,7 @@ final class RpcMetrics {
       long nanos = clock.monotonicNanos() - beginNanos;
       duration.observeNanos(nanos, requests);
       slow.served(type, nanos, context);
-      FlightEvents.request(type, nanos, false);
+      FlightEvents.recordRequest(type, nanos, false);
     }
 
     /**
@@ -171,7 +171,7 @@ final class RpcMetrics {
       long nanos = clock.monotonicNanos() - beginNanos;
       duration.observeNanos(nanos);
       slow.served(type, nanos, context);
-      FlightEvents.request(type, nanos, failure != null);
+      FlightEvents.recordRequest(type, nanos, failure != null);
       if (failure != null) {
         failed.increment();
         report.failed(type, failure);

@@ -28,7 +28,7 @@ abstract class StoreMessages<M, R> implements StreamObserver<M> {
     this.call = call;
     this.done = done;
     if (direct != null) {
-      direct.receiveWith(this::receive);
+      direct.setReceiver(this::receive);
     }
   }
 

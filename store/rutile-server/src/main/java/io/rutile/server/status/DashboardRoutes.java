@@ -74,7 +74,7 @@ public final class DashboardRoutes {
         .get(API + "/about", request -> HttpResponse.json(about.get()))
         .get(Vitals.PATH, request -> DashboardJson.response(vitals()))
         .get(LoadTotals.PATH, request -> DashboardJson.response(load.totals()))
-        .get(LoadHistory.PATH, request -> load.history().page(request, clock.wallMillis()))
+        .get(LoadHistory.PATH, request -> load.history().serve(request, clock.wallMillis()))
         .get(API + "/slow-requests", onceServing(Activity::slowRequests))
         .get(API + "/feeds", onceServing(Activity::feeds))
         .get(API + "/backups", onceServing(Activity::backups))

@@ -7,7 +7,7 @@ import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.Router;
 
 /** Times requests to the status port, under TiKV's metric name. */
-final class HttpMetrics implements Router.Around {
+final class HttpMetrics implements Router.Middleware {
   private final Clock clock;
   private final Histogram seconds;
 

@@ -83,7 +83,7 @@ public final class StatusRoutes {
 
   private HttpResponse profile(HttpRequest request, ProfileEvent event)
       throws InterruptedException {
-    return profiles.answer(request, event, PROFILE_SECONDS, ProfilePages.Format.HTML);
+    return profiles.serve(request, event, PROFILE_SECONDS, ProfilePages.Format.HTML);
   }
 
   /** Live objects by class, or an allocation profile for {@code go tool pprof}. */

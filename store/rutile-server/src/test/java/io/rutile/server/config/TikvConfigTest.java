@@ -357,7 +357,7 @@ class TikvConfigTest {
     for (String value : List.of("-1", "0", "65", "5000000000")) {
       List<String> warnings = new ArrayList<>();
       String line = key + " = " + value;
-      assertThat(mapper.parse("t.toml", line, warnings::add).open()).contains(key);
+      assertThat(mapper.parse("t.toml", line, warnings::add).pendingKeys()).contains(key);
       assertThat(warnings).singleElement().asString().contains("ignored", line, expected);
       assertThatThrownBy(() -> mapper.with(mapper.defaults(), Map.of(key, value)))
           .hasMessageContaining(expected);

@@ -46,6 +46,6 @@ class ClusterClockTest {
   private boolean drops(long expiryMillis) {
     return new TtlFilter(clock, new MetricRegistry())
         .begin()
-        .drops(Numbers.longBytes(expiryMillis / 1000));
+        .shouldDrop(Numbers.longBytes(expiryMillis / 1000));
   }
 }

@@ -166,8 +166,8 @@ class FileEncryptionTest {
     }
     encrypted
         .encryption()
-        .keys(directory.resolve("store"), Map.of(), CloudKms::new, Clock.system())
-        .newPrefix();
+        .openKeys(directory.resolve("store"), Map.of(), CloudKms::new, Clock.system())
+        .newHeader();
     assertRefused(decrypting(), "a data key that is not in " + keys);
     Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
 
@@ -175,7 +175,7 @@ class FileEncryptionTest {
     Path current = encrypted.engineDir().resolve("CURRENT");
     byte[] intact = Files.readAllBytes(current);
     byte[] garbled = intact.clone();
-    garbled[FileKeys.PREFIX_BYTES] ^= 1;
+    garbled[FileKeys.HEADER_BYTES] ^= 1;
     Files.write(current, garbled);
     assertRefused(decrypting(), "the key file belongs to another store");
     Files.write(current, intact);

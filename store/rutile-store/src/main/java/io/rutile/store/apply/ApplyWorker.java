@@ -32,7 +32,7 @@ public final class ApplyWorker implements Agent {
 
   public ApplyWorker(int index, ApplyServices services) {
     this.name = "apply-" + index;
-    this.context = new ApplyContext(services, 1 + index % WriteBatch.LANES_MAX);
+    this.context = new ApplyContext(services, 1 + index % WriteBatch.MAX_LANES);
   }
 
   @Override

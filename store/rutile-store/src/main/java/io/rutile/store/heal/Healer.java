@@ -117,7 +117,7 @@ public final class Healer implements Agent {
     this.quarantine = parts.quarantine();
     this.metrics = new HealMetrics(registry, quarantine);
     this.saved = new QuarantineFile(parts.stateDir());
-    engine.integrity().onSuspicion(quarantine::wake);
+    engine.integrity().setSuspectListener(quarantine::wake);
     quarantine.wake(); // a compaction may have failed while the store was starting
   }
 
@@ -225,7 +225,7 @@ public final class Healer implements Agent {
 
   /** A corrupt file may also vanish by itself, when its range is destroyed or was compacted. */
   private void inspectFiles() {
-    List<CorruptFile> corrupt = engine.integrity().inspect();
+    List<CorruptFile> corrupt = engine.integrity().verifySuspects();
     List<Corruption> files =
         corrupt.stream().map(file -> Corruption.of(file, parts.rebuildObstacle())).toList();
     List<Corruption> outdated =
@@ -238,7 +238,7 @@ public final class Healer implements Agent {
         release(old);
       }
     }
-    if (engine.integrity().takeBlobSuspicion() && known.isEmpty() && !quarantine.hasSuspects()) {
+    if (engine.integrity().takeBlobCorruptionFlag() && known.isEmpty() && !quarantine.hasSuspects()) {
       parts.directory().images().forEach(image -> quarantine.suspect(image.id(), Optional.empty()));
     }
   }
@@ -404,15 +404,15 @@ public final class Healer implements Agent {
   private void drop(Corruption.OfFile corruption) {
     CorruptFile file = corruption.file();
     engine.sync(); // so that a crash cannot restore a replica whose data was dropped
-    FileIntegrity.Drop outcome = engine.integrity().drop(file);
-    if (outcome == FileIntegrity.Drop.LATER) {
+    FileIntegrity.DropResult outcome = engine.integrity().drop(file);
+    if (outcome == FileIntegrity.DropResult.LATER) {
       return;
     }
     try (WriteBatch batch = engine.newWriteBatch()) {
       corruption.deleteKeys(batch);
       engine.write(batch, true);
     }
-    if (outcome == FileIntegrity.Drop.DONE) {
+    if (outcome == FileIntegrity.DropResult.DONE) {
       release(corruption);
     } else {
       LOG.atWarn()

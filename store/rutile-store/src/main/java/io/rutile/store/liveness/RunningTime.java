@@ -23,7 +23,7 @@ final class RunningTime {
 
   /** Counts a tick if one is due. */
   boolean tick() {
-    boolean due = ticker.take();
+    boolean due = ticker.tryTick();
     nanos += due ? periodNanos : 0;
     return due;
   }

@@ -140,7 +140,7 @@ public final class StoreLoop implements Agent, PeerHost {
       taken += Math.max(1, command.messageCount());
       command = taken < limit ? mailbox.poll() : null;
     }
-    boolean ticked = ticker.take();
+    boolean ticked = ticker.tryTick();
     if (ticked) {
       tick();
     }

@@ -1,6 +1,6 @@
 package io.rutile.store.read;
 
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.store.region.DataKeys;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ final class RegionCursor extends InPlaceCursor {
   private final InPlaceCursor inner;
   private final Counter counter;
   private final @Nullable KeySampler sampler;
-  private @Nullable EntriesAhead ahead;
+  private @Nullable LookAheadBatch ahead;
   private long entries;
   private long bytes;
   private long sampledEntries;
@@ -88,17 +88,17 @@ final class RegionCursor extends InPlaceCursor {
   }
 
   @Override
-  public @Nullable EntriesAhead lookAhead(int most) {
+  public @Nullable LookAheadBatch lookAhead(int most) {
     ahead = inner.lookAhead(most);
     if (ahead != null) {
-      ahead.cutKeys(PREFIX_BYTES);
+      ahead.stripKeyPrefix(PREFIX_BYTES);
     }
     return ahead;
   }
 
   @Override
   public void skip(int count) {
-    EntriesAhead entriesAhead = ahead;
+    LookAheadBatch entriesAhead = ahead;
     if (entriesAhead != null) {
       entries += count - 1L;
       for (int i = 0; i < count - 1; i++) {

@@ -106,10 +106,10 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     DataRange range = clamp(lower, upper);
     return new RegionCursor(
-        data.inPlace(cf, range.lower, range.upper, options), this::onEntries, samplerOf(cf));
+        data.inPlaceCursor(cf, range.lower, range.upper, options), this::onEntries, samplerOf(cf));
   }
 
   /** The lock CF is not sampled, since the next lock may be far beyond the last row of a scan. */
@@ -146,23 +146,23 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return new CountedPrefixCursor(data.nearby(cf));
+  public PrefixCursor prefixCursor(Cf cf) {
+    return new CountedPrefixCursor(data.prefixCursor(cf));
   }
 
   @Override
-  public PrefixCursor versions() {
-    return new CountedPrefixCursor(data.versions());
+  public PrefixCursor versionCursor() {
+    return new CountedPrefixCursor(data.versionCursor());
   }
 
   @Override
   public DeadRanges deadRanges() {
-    return data.deadRanges().from(image.start());
+    return data.deadRanges().withLowerBound(image.start());
   }
 
   @Override
   public void keep(Cf cf, byte[] key, CachedRow row) {
-    data.keep(cf, key, row);
+    data.offerToRowCache(cf, key, row);
   }
 
   @Override

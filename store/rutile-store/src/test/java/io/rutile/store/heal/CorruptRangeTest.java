@@ -43,7 +43,7 @@ class CorruptRangeTest {
       }
 
       try (EngineSnapshot snapshot = engine.snapshot();
-          PrefixCursor versions = snapshot.versions()) {
+          PrefixCursor versions = snapshot.versionCursor()) {
         int prefix = version(0, 0).length - KeyCodec.TIMESTAMP_LENGTH;
         assertThat(versions.seek(version(49, 99), prefix)).isFalse();
         assertThat(versions.seek(version(50, 99), prefix)).isTrue();

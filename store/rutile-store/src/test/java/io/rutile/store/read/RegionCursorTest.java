@@ -7,7 +7,7 @@ import io.rutile.base.memory.OffHeap;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.rocks.RocksConfig;
@@ -41,7 +41,7 @@ class RegionCursorTest {
       try (EngineSnapshot snapshot = engine.snapshot();
           RegionCursor cursor =
               new RegionCursor(
-                  snapshot.inPlace(
+                  snapshot.inPlaceCursor(
                       Cf.WRITE,
                       DataKeys.of(Bytes.EMPTY),
                       DataKeys.endOf(Bytes.EMPTY),
@@ -67,7 +67,7 @@ class RegionCursorTest {
   }
 
   private static int skip(RegionCursor cursor, int at, SplittableRandom random) {
-    EntriesAhead ahead = random.nextInt(4) == 0 ? cursor.lookAhead(random.nextInt(1, 300)) : null;
+    LookAheadBatch ahead = random.nextInt(4) == 0 ? cursor.lookAhead(random.nextInt(1, 300)) : null;
     if (ahead == null) {
       return 0;
     }

@@ -81,12 +81,12 @@ class SnapshotInstallerTest {
     byte[] contents = Files.readAllBytes(file);
     contents[contents.length / 2] ^= 4;
     Files.write(file, contents);
-    long changes = engine.changes();
+    long changes = engine.changeCount();
 
     assertThatThrownBy(() -> SnapshotInstaller.install(engine, directory, snapshot, List.of()))
         .hasMessageContainingAll(file.toString(), "was not installed");
 
-    assertThat(engine.changes()).isEqualTo(changes);
+    assertThat(engine.changeCount()).isEqualTo(changes);
   }
 
   @Test
@@ -126,7 +126,7 @@ class SnapshotInstallerTest {
     byte[] key = {'b'};
     try (KvEngine cached = IndexedEngine.over(engine, IndexOptions.defaults(1 << 20))) {
       try (EngineSnapshot before = cached.snapshot()) {
-        before.keep(Cf.WRITE, key, new CachedRow(0, new byte[] {1}));
+        before.offerToRowCache(Cf.WRITE, key, new CachedRow(0, new byte[] {1}));
       }
       assertThat(cached.cachedRows().find(Cf.WRITE, key)).isNotNull();
 

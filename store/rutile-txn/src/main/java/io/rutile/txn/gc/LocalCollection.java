@@ -156,7 +156,7 @@ final class LocalCollection {
           }
           // The engine reports a deleted range only once, so it must not be declined.
           compactions.submit(
-              new Compaction(sparse.cf(), sparse.range(), sparse.deletedShare(), false, true),
+              new Compaction(sparse.cf(), sparse.range(), sparse.deletedFraction(), false, true),
               stopped,
               outcome -> reclaimSpace(outcome == Outcome.DONE ? ranges - 1 : 0, done));
         };

@@ -16,7 +16,7 @@ import java.util.function.Function;
  * Deletes garbage from this store's engine directly, without replication.
  *
  * <p>Each removal is decided on all versions of a row that this replica has, and written before a
- * Raft snapshot can replace them ({@link KvEngine#betweenIngestions}). So a Delete is removed only
+ * Raft snapshot can replace them ({@link KvEngine#runWithIngestBlocked}). So a Delete is removed only
  * when no older version is left for it to hide. If any replica collects locally, all replicas must:
  * a Delete that the leader removed through Raft could be the only thing hiding an older version on
  * a replica that has not collected yet. Entries applied concurrently do no harm, because the
@@ -56,7 +56,7 @@ public final class LocalRemover {
    */
   public <R extends Removal> R remove(Function<EngineSnapshot, R> decision) {
     AtomicReference<R> decided = new AtomicReference<>();
-    engine.betweenIngestions(() -> {
+    engine.runWithIngestBlocked(() -> {
       try (EngineSnapshot snapshot = engine.snapshot()) {
         R removal = decision.apply(snapshot);
         delete(removal.modifies());

@@ -174,7 +174,7 @@ public final class VersionFilter implements CompactionFilter {
     }
 
     @Override
-    public boolean drops(byte[] value) {
+    public boolean shouldDrop(byte[] value) {
       WriteType type = write.parse(value).type();
       byte[] key = row;
       if (key == null) {

@@ -136,7 +136,7 @@ public final class LockTable {
     SortedTree<byte[]> now = locks;
     List<List<byte[]>> groups = new ArrayList<>();
     long room = 0;
-    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.after(at.key)) {
+    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.higherEntry(at.key)) {
       if (room <= 0) {
         groups.add(new ArrayList<>());
         room = groupBytes;

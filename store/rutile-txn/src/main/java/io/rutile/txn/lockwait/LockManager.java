@@ -155,7 +155,7 @@ public final class LockManager implements LockEvents {
 
   /** Puts a request into the queue of its key. Called under the key's latch. */
   void await(WaitRequest request, LockInfo lock, long timeoutNanos) {
-    if (awaitedLocks.isUsedUp() && LockInfos.heapBytes(lock) > SMALL_LOCK_BYTES) {
+    if (awaitedLocks.isExhausted() && LockInfos.heapBytes(lock) > SMALL_LOCK_BYTES) {
       request
           .answers()
           .refuse(RegionErrors.serverIsBusy("too many requests are waiting for locks"));

@@ -71,7 +71,7 @@ public final class LockScanner {
       statistics.lock().seek++;
       byte[] storedKey = stored.seek(encodedStart) ? stored.key() : null;
       SortedTree<byte[]> unreplicated = snapshot.unreplicatedLocks();
-      SortedTree.Node<byte[]> inMemory = unreplicated.atOrAfter(encodedStart);
+      SortedTree.Node<byte[]> inMemory = unreplicated.ceilingEntry(encodedStart);
       for (boolean more = true; more; statistics.lock().next++) {
         byte[] key;
         byte[] value;
@@ -87,7 +87,7 @@ public final class LockScanner {
         } else {
           return;
         }
-        inMemory = inMemory == null ? null : unreplicated.after(key);
+        inMemory = inMemory == null ? null : unreplicated.higherEntry(key);
         LockRecord record = LockCodec.decode(value);
         if (filter.test(record)) {
           more = visitor.visit(new KeyLock(key, record), key.length + value.length);

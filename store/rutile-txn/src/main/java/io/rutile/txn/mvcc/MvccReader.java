@@ -173,7 +173,7 @@ public final class MvccReader implements AutoCloseable {
   }
 
   private Cursor seek(byte[] encodedKey, long timestamp) {
-    Cursor writes = cursor == null ? use(snapshot.versions()) : cursor;
+    Cursor writes = cursor == null ? use(snapshot.versionCursor()) : cursor;
     byte[] target = KeyCodec.appendTimestamp(encodedKey, timestamp);
     int order = cursorKey == null ? -1 : Bytes.compare(encodedKey, cursorKey);
     if (order > 0) {
@@ -194,7 +194,7 @@ public final class MvccReader implements AutoCloseable {
   private Cursor advance(Cursor from, byte[] target) {
     Cursor writes = from;
     if (triesLeft == 0 && ++keysSought == nextTry) {
-      writes = use(snapshot.nearby(Cf.WRITE));
+      writes = use(snapshot.prefixCursor(Cf.WRITE));
       triesLeft = TRIES;
     } else if (triesLeft > 0) {
       if (writes.stepTo(target, Cursor.SEEK_BOUND)) {
@@ -203,7 +203,7 @@ public final class MvccReader implements AutoCloseable {
       }
       if (--triesLeft == 0) {
         nextTry = Math.max(FILTERED_KEYS, 2 * nextTry);
-        writes = use(snapshot.versions());
+        writes = use(snapshot.versionCursor());
       }
     }
     writes.seekVersion(target);

@@ -122,16 +122,16 @@ public final class PointGetter implements AutoCloseable {
 
   private Cursor forOneKey(byte[] encodedKey, byte[] first) {
     return mayBorrow()
-        ? use(reader.versions())
+        ? use(reader.versionCursor())
         : open(first, Bytes.next(Versions.seekKey(encodedKey, 0)));
   }
 
   private Cursor positionFurther(byte[] target) {
     Cursor writes = cursor;
     if (writes == null) {
-      writes = mayBorrow() ? use(reader.versions()) : open(Bytes.EMPTY, Bytes.EMPTY);
+      writes = mayBorrow() ? use(reader.versionCursor()) : open(Bytes.EMPTY, Bytes.EMPTY);
     } else if (++keysSought == FILTERED_KEYS && mayBorrow()) {
-      writes = use(reader.nearby(Cf.WRITE));
+      writes = use(reader.prefixCursor(Cf.WRITE));
     }
     if (keysSought < FILTERED_KEYS && mayBorrow()) {
       writes.seekVersion(target);
@@ -151,7 +151,7 @@ public final class PointGetter implements AutoCloseable {
 
   private Cursor open(byte[] lower, byte[] upper) {
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(spec.fillCache());
-    return use(PrefixCursor.over(reader.iterator(Cf.WRITE, lower, upper, options)));
+    return use(PrefixCursor.wrap(reader.iterator(Cf.WRITE, lower, upper, options)));
   }
 
   private Cursor use(PrefixCursor entries) {

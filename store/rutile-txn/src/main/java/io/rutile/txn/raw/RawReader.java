@@ -94,7 +94,7 @@ final class RawReader {
         return cursor.seekToFirst() ? cursor.value() : null;
       }
     }
-    try (PrefixCursor cursor = snapshot.nearby(cf)) {
+    try (PrefixCursor cursor = snapshot.prefixCursor(cf)) {
       return cursor.seek(encodedKey, encodedKey.length)
               && KeyCodec.isVersionOf(cursor.key(), encodedKey)
           ? cursor.value()
@@ -113,7 +113,7 @@ final class RawReader {
     long found = 0;
     byte[] previous = null;
     ReadOptions scanOptions = options.withEntries(limit);
-    try (InPlaceCursor cursor = snapshot.inPlace(cf, lower, upper, scanOptions)) {
+    try (InPlaceCursor cursor = snapshot.inPlaceCursor(cf, lower, upper, scanOptions)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
         if (format.verbatim()) {
@@ -170,7 +170,7 @@ final class RawReader {
       return;
     }
     long found = 0;
-    try (InPlaceCursor cursor = snapshot.inPlace(cf, lower, upper, options)) {
+    try (InPlaceCursor cursor = snapshot.inPlaceCursor(cf, lower, upper, options)) {
       cursor.hold();
       boolean valid = cursor.seekToLast();
       while (valid && found < limit) {

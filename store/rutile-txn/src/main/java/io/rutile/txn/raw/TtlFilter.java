@@ -51,7 +51,7 @@ public final class TtlFilter implements CompactionFilter {
       }
 
       @Override
-      public boolean drops(byte[] value) {
+      public boolean shouldDrop(byte[] value) {
         if (!isExpired(value, nowSeconds)) {
           return false;
         }

@@ -118,8 +118,8 @@ public final class ReadExecutor {
   }
 
   private @Nullable RegionErrorException refusal(Context context) {
-    if (memory.isUsedUp()) {
-      return RegionErrors.serverIsBusy(memory.refusal());
+    if (memory.isExhausted()) {
+      return RegionErrors.serverIsBusy(memory.quotaExceededMessage());
     }
     int thresholdMillis = context.getBusyThresholdMs();
     if (thresholdMillis == 0) {

@@ -87,11 +87,11 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
       throw CacheOnlyReads.abandon(); // Too large for an event loop.
     }
     if (wanted > quota.limitBytes()) {
-      throw new TxnError.RequestTooLarge(quota.tooLarge(wanted)).exception();
+      throw new TxnError.RequestTooLarge(quota.tooLargeMessage(wanted)).exception();
     }
     long more = Math.ceilDiv(wanted - acquired - stepBytes, stepBytes) * stepBytes;
     if (!quota.tryGrow(acquired, more)) {
-      throw RegionErrors.serverIsBusy(quota.refusal());
+      throw RegionErrors.serverIsBusy(quota.quotaExceededMessage());
     }
     acquired += more;
   }

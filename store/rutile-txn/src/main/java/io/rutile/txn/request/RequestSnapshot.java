@@ -151,19 +151,19 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   /** The scan must {@linkplain InPlaceCursor#charge charge} the entries that it passes. */
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+  public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     step(OPEN_STEPS);
-    return snapshot.inPlace(cf, lower, upper, options).meteredBy(this::step);
+    return snapshot.inPlaceCursor(cf, lower, upper, options).withMeter(this::step);
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return new MeteredPrefixCursor(snapshot.nearby(cf));
+  public PrefixCursor prefixCursor(Cf cf) {
+    return new MeteredPrefixCursor(snapshot.prefixCursor(cf));
   }
 
   @Override
-  public PrefixCursor versions() {
-    return new MeteredPrefixCursor(snapshot.versions());
+  public PrefixCursor versionCursor() {
+    return new MeteredPrefixCursor(snapshot.versionCursor());
   }
 
   @Override

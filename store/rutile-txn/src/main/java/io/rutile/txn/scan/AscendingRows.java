@@ -4,7 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.engine.api.EngineReader;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
@@ -72,7 +72,7 @@ final class AscendingRows extends NewestRows {
     if (!done || !(keyOnly || plain.isShort()) || wanted <= 0 || sink.isFull()) {
       return;
     }
-    EntriesAhead entries = writes.lookAhead(wanted);
+    LookAheadBatch entries = writes.lookAhead(wanted);
     if (entries == null) {
       return;
     }
@@ -89,10 +89,10 @@ final class AscendingRows extends NewestRows {
   }
 
   /** Finds the rows among the entries, and returns the number of entries consumed. */
-  private int choose(EntriesAhead entries, RowsInPlace found) {
+  private int choose(LookAheadBatch entries, RowsInPlace found) {
     long[] keys = entries.keys();
     int[] keyLengths = entries.keyLengths();
-    int[] shared = entries.shared();
+    int[] shared = entries.sharedPrefixLengths();
     long[] values = entries.values();
     int[] valueLengths = entries.valueLengths();
     int count = entries.size();
@@ -128,7 +128,7 @@ final class AscendingRows extends NewestRows {
   }
 
   /** Updates the statistics as if the cursor had stepped to each entry. */
-  private void count(EntriesAhead entries, int taken) {
+  private void count(LookAheadBatch entries, int taken) {
     int[] keyLengths = entries.keyLengths();
     int[] valueLengths = entries.valueLengths();
     long bytes = 0;

@@ -94,7 +94,7 @@ final class DeadRun {
 
   /** The range around the key that this scan may skip, which then becomes part of the run. */
   private DeadRanges.@Nullable Range usableAt(byte[] key) {
-    DeadRanges.Range range = ranges.at(key);
+    DeadRanges.Range range = ranges.rangeContaining(key);
     if (range == null || Long.compareUnsigned(range.deletedTs(), readTs) > 0) {
       return null;
     }

@@ -86,7 +86,7 @@ public final class DeltaScanner implements AutoCloseable {
   }
 
   private InPlaceCursor openRecords() {
-    return snapshot.inPlace(Cf.WRITE, lower, upper, NO_CACHE.withAfterTs(afterTs));
+    return snapshot.inPlaceCursor(Cf.WRITE, lower, upper, NO_CACHE.withAfterTs(afterTs));
   }
 
   /**

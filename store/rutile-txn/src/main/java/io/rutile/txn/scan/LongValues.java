@@ -90,7 +90,7 @@ final class LongValues implements AutoCloseable {
     OffHeap.putLong(wanted + keyLength, Long.reverseBytes(~startTs));
     InPlaceCursor at = cursor;
     if (at == null) {
-      at = reader.inPlace(Cf.DEFAULT, range.lower(), range.upper(), options);
+      at = reader.inPlaceCursor(Cf.DEFAULT, range.lower(), range.upper(), options);
       cursor = at;
       at.hold();
     } else if (valid) {

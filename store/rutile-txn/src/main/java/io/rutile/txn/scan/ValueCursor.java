@@ -54,7 +54,7 @@ public final class ValueCursor implements AutoCloseable {
 
   private InPlaceCursor hold() {
     if (cursor == null) {
-      cursor = reader.inPlace(Cf.DEFAULT, lower, upper, options);
+      cursor = reader.inPlaceCursor(Cf.DEFAULT, lower, upper, options);
     }
     cursor.hold();
     return cursor;

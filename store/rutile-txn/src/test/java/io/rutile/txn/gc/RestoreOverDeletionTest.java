@@ -82,8 +82,8 @@ class RestoreOverDeletionTest {
     write(1, 10);
     enableGc();
     Run compaction = filter.begin();
-    assertThat(compaction.needsValue(version(0, 30)) && compaction.drops(PUT)).isFalse();
-    assertThat(compaction.needsValue(version(0, 10)) && compaction.drops(PUT)).isFalse();
+    assertThat(compaction.needsValue(version(0, 30)) && compaction.shouldDrop(PUT)).isFalse();
+    assertThat(compaction.needsValue(version(0, 10)) && compaction.shouldDrop(PUT)).isFalse();
     compaction.end();
   }
 

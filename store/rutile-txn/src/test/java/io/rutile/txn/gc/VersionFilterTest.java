@@ -188,11 +188,11 @@ class VersionFilterTest {
     assertThat(run.needsValue("zraw key of some length".getBytes(StandardCharsets.UTF_8)))
         .isFalse();
     assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 101))).isFalse();
-    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 50)) && run.drops(put)).isFalse();
+    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 50)) && run.shouldDrop(put)).isFalse();
     assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 50)))
         .as("kept for a snapshot")
         .isFalse();
-    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 40)) && run.drops(put)).isTrue();
+    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 40)) && run.shouldDrop(put)).isTrue();
     run.end();
     memory.close();
   }

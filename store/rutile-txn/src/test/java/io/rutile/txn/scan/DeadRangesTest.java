@@ -104,7 +104,7 @@ class DeadRangesTest {
     assertThat(scanNow()).isEmpty();
     assertThat(scanNow()).isEmpty();
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      assertThat(snapshot.deadRanges().at(key(50))).isNotNull();
+      assertThat(snapshot.deadRanges().rangeContaining(key(50))).isNotNull();
     }
 
     Path file = directory.resolve("rows.sst");
@@ -114,7 +114,7 @@ class DeadRangesTest {
     }
     engine.ingest(Cf.WRITE, KeyRange.withPrefix(new byte[] {1}), List.of(), false);
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      assertThat(snapshot.deadRanges().at(key(50))).as("after an ingest elsewhere").isNotNull();
+      assertThat(snapshot.deadRanges().rangeContaining(key(50))).as("after an ingest elsewhere").isNotNull();
     }
     engine.ingest(Cf.WRITE, KeyRange.withPrefix(KeyCodec.dataKey(key(50))), List.of(file), false);
 

@@ -63,7 +63,7 @@ public final class CompactingEngine extends ForwardingEngine {
         EngineIterator records = engine.iterator(Cf.WRITE, start, end, ReadOptions.DEFAULT)) {
       for (boolean valid = records.seekToFirst(); valid; valid = records.next()) {
         byte[] key = records.key();
-        if (inFiles.test(key) && run.needsValue(key) && run.drops(records.value())) {
+        if (inFiles.test(key) && run.needsValue(key) && run.shouldDrop(records.value())) {
           checkNoOrphan(key, records.value());
           dropped.delete(Cf.WRITE, key);
         }

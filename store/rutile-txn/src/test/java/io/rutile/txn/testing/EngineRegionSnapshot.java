@@ -59,18 +59,18 @@ public record EngineRegionSnapshot(
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    return new DataPrefixCursor(engine.nearby(cf));
+  public PrefixCursor prefixCursor(Cf cf) {
+    return new DataPrefixCursor(engine.prefixCursor(cf));
   }
 
   @Override
-  public PrefixCursor versions() {
-    return new DataPrefixCursor(engine.versions());
+  public PrefixCursor versionCursor() {
+    return new DataPrefixCursor(engine.versionCursor());
   }
 
   @Override
   public DeadRanges deadRanges() {
-    return engine.deadRanges().from(startKey);
+    return engine.deadRanges().withLowerBound(startKey);
   }
 
   @Override

@@ -160,7 +160,7 @@ public final class SingleEngineKv implements RaftKv {
             maxTsSynced,
             flashbackStartTs,
             engine.cachedRows() != null
-                ? taken::keep
+                ? taken::offerToRowCache
                 : (cf, key, row) ->
                     rows.put(new RowKey(cf, Bytes.hex(key)), new KeptRow(held, row))));
   }

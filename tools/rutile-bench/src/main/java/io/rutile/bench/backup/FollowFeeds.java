@@ -34,12 +34,12 @@ import org.HdrHistogram.Histogram;
  * PD_ENDPOINT SECONDS}
  */
 public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
-  private static final long MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
+  private static final long MAX_LATENCY_MILLIS = TimeUnit.HOURS.toMillis(1);
   private static final double PERCENTILE = 99;
 
   private final Clock clock = Clock.system();
-  private Histogram rowMillis = new Histogram(MILLIS_MAX, 2);
-  private Histogram resolvedMillis = new Histogram(MILLIS_MAX, 2);
+  private Histogram changeLatencyMillis = new Histogram(MAX_LATENCY_MILLIS, 2);
+  private Histogram resolvedTsLagMillis = new Histogram(MAX_LATENCY_MILLIS, 2);
 
   private FollowFeeds() {}
 
@@ -50,7 +50,7 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
             GrpcPdClient.connect(
                 channels, List.of(arguments[0]), Clock.system(), Duration.ofMinutes(1))) {
       FollowFeeds follower = new FollowFeeds();
-      follower.follow(pd, channels);
+      follower.subscribe(pd, channels);
       for (int i = Integer.parseInt(arguments[1]); i > 0; i--) {
         TimeUnit.SECONDS.sleep(1);
         follower.print();
@@ -58,7 +58,7 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
     }
   }
 
-  private void follow(PdClient pd, ChannelPool channels) {
+  private void subscribe(PdClient pd, ChannelPool channels) {
     long now = PdClient.await(pd.tso());
     List<RegionInfo> regions = PdClient.await(pd.scanRegions(new byte[0], new byte[0], 0));
     Peer leader = Objects.requireNonNull(regions.getFirst().leader(), "the region has a leader");
@@ -76,8 +76,8 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
     }
   }
 
-  private long since(long timestamp) {
-    return Math.clamp(clock.wallMillis() - TimeStamp.physicalMillis(timestamp), 0, MILLIS_MAX);
+  private long millisSince(long timestamp) {
+    return Math.clamp(clock.wallMillis() - TimeStamp.physicalMillis(timestamp), 0, MAX_LATENCY_MILLIS);
   }
 
   @Override
@@ -88,12 +88,12 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
       }
       for (Row row : event.getEntries().getEntriesList()) {
         if (row.getType() == LogType.COMMIT || row.getType() == LogType.COMMITTED) {
-          rowMillis.recordValue(since(row.getCommitTs()));
+          changeLatencyMillis.recordValue(millisSince(row.getCommitTs()));
         }
       }
     }
     if (message.hasResolvedTs()) {
-      resolvedMillis.recordValue(since(message.getResolvedTs().getTs()));
+      resolvedTsLagMillis.recordValue(millisSince(message.getResolvedTs().getTs()));
     }
   }
 
@@ -101,18 +101,18 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
     System.out.printf(
         Locale.ROOT,
         "RESULT FollowFeeds changes=%d p50_ms=%d p99_ms=%d max_ms=%d resolved_ms=%d%n",
-        rowMillis.getTotalCount(),
-        rowMillis.getValueAtPercentile(PERCENTILE / 2),
-        rowMillis.getValueAtPercentile(PERCENTILE),
-        rowMillis.getMaxValue(),
-        resolvedMillis.getMaxValue());
-    rowMillis = new Histogram(MILLIS_MAX, 2);
-    resolvedMillis = new Histogram(MILLIS_MAX, 2);
+        changeLatencyMillis.getTotalCount(),
+        changeLatencyMillis.getValueAtPercentile(PERCENTILE / 2),
+        changeLatencyMillis.getValueAtPercentile(PERCENTILE),
+        changeLatencyMillis.getMaxValue(),
+        resolvedTsLagMillis.getMaxValue());
+    changeLatencyMillis = new Histogram(MAX_LATENCY_MILLIS, 2);
+    resolvedTsLagMillis = new Histogram(MAX_LATENCY_MILLIS, 2);
   }
 
   @Override
-  public void onError(Throwable ended) {
-    System.out.println("the change feed ended: " + ended.getMessage());
+  public void onError(Throwable cause) {
+    System.out.println("the change feed ended: " + cause.getMessage());
   }
 
   @Override

@@ -65,11 +65,11 @@ public final class ImportRows {
         PdClient pd =
             GrpcPdClient.connect(channels, List.of(arguments[0]), clock, Duration.ofMinutes(1))) {
       ImportRows rows = new ImportRows(channels, pd);
-      long began = clock.monotonicNanos();
-      for (long left = bytes; left > 0; left -= FILE_BYTES) {
-        rows.writeFile((int) Math.min(left, FILE_BYTES) / (KEY_BYTES + VALUE_BYTES));
+      long startNanos = clock.monotonicNanos();
+      for (long remaining = bytes; remaining > 0; remaining -= FILE_BYTES) {
+        rows.writeFile((int) Math.min(remaining, FILE_BYTES) / (KEY_BYTES + VALUE_BYTES));
       }
-      double seconds = (clock.monotonicNanos() - began) / (double) TimeUnit.SECONDS.toNanos(1);
+      double seconds = (clock.monotonicNanos() - startNanos) / (double) TimeUnit.SECONDS.toNanos(1);
       System.out.printf(
           Locale.ROOT,
           "RESULT ImportRows rows=%d mb=%.0f seconds=%.2f mb_per_s=%.0f%n",
@@ -84,7 +84,7 @@ public final class ImportRows {
     return ByteBuffer.allocate(KEY_BYTES).putLong(0x6B00000000000000L).putLong(number).array();
   }
 
-  private Pair row() {
+  private Pair nextRow() {
     byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < VALUE_BYTES; i += 2 * Long.BYTES) {
       ByteBuffer.wrap(value).putLong(i, random.nextLong());
@@ -115,10 +115,10 @@ public final class ImportRows {
     Upload upload = new Upload();
     ImportSSTGrpc.newStub(channels.channel(address)).write(upload);
     upload.send(WriteRequest.newBuilder().setMeta(meta).build());
-    for (int left = rows; left > 0; left -= BATCH_ROWS) {
+    for (int remaining = rows; remaining > 0; remaining -= BATCH_ROWS) {
       WriteBatch.Builder batch = WriteBatch.newBuilder().setCommitTs(timestamp);
-      for (int i = 0; i < Math.min(left, BATCH_ROWS); i++) {
-        batch.addPairs(row());
+      for (int i = 0; i < Math.min(remaining, BATCH_ROWS); i++) {
+        batch.addPairs(nextRow());
       }
       upload.send(WriteRequest.newBuilder().setBatch(batch).build());
     }

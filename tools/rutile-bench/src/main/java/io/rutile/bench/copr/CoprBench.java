@@ -101,7 +101,7 @@ public final class CoprBench implements Callable<Integer> {
   private void iterate(EngineReader reader) {
     long sum = 0;
     try (InPlaceCursor cursor =
-        reader.inPlace(
+        reader.inPlaceCursor(
             Cf.WRITE, Bytes.EMPTY, KeyCodec.encode(SampleTable.PLAIN.end()), ReadOptions.DEFAULT)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
@@ -143,27 +143,27 @@ public final class CoprBench implements Callable<Integer> {
       for (Map.Entry<String, Task> task : tasks.entrySet()) {
         long before = threads.getCurrentThreadCpuTime();
         task.getValue().run();
-        long spent = threads.getCurrentThreadCpuTime() - before;
+        long cpuNanos = threads.getCurrentThreadCpuTime() - before;
         if (round >= 0) {
-          nanos.getOrDefault(task.getKey(), new long[0])[round] = spent;
+          nanos.getOrDefault(task.getKey(), new long[0])[round] = cpuNanos;
         }
       }
     }
     PrintWriter out = spec == null ? new PrintWriter(System.out) : spec.commandLine().getOut();
     out.printf(Locale.ROOT, "%-46s %10s %10s %8s%n", "", "ns/row", "median", "of bare");
-    double bare = 0;
-    for (Map.Entry<String, long[]> measured : nanos.entrySet()) {
-      long[] sorted = measured.getValue();
+    double baselineNanos = 0;
+    for (Map.Entry<String, long[]> entry : nanos.entrySet()) {
+      long[] sorted = entry.getValue();
       Arrays.sort(sorted);
-      double least = (double) sorted[0] / rows;
-      bare = bare == 0 ? least : bare;
+      double minNanos = (double) sorted[0] / rows;
+      baselineNanos = baselineNanos == 0 ? minNanos : baselineNanos;
       out.printf(
           Locale.ROOT,
           "%-46s %10.1f %10.1f %8.2f%n",
-          measured.getKey(),
-          least,
+          entry.getKey(),
+          minNanos,
           (double) sorted[rounds / 2] / rows,
-          least / bare);
+          minNanos / baselineNanos);
     }
     out.flush();
   }

@@ -38,8 +38,8 @@ public final class PackedRows {
   }
 
   public static byte[] integer(long value, int bytes) {
-    ByteBuffer all = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(value);
-    return Arrays.copyOf(all.array(), bytes);
+    ByteBuffer buffer = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(value);
+    return Arrays.copyOf(buffer.array(), bytes);
   }
 
   static byte[] decimal(String value) {
@@ -49,13 +49,13 @@ public final class PackedRows {
   }
 
   /** Returns a date in TiDB's packed form. */
-  static long day(int year, int month, int day) {
+  static long packDate(int year, int month, int day) {
     return (year * 13L + month << 5 | day) << DATE_SHIFT;
   }
 
   static byte[] randomDate(SplittableRandom random, int firstYear, int years) {
     int year = firstYear + random.nextInt(years);
-    return integer(day(year, random.nextInt(1, 13), random.nextInt(1, 29)), Long.BYTES);
+    return integer(packDate(year, random.nextInt(1, 13), random.nextInt(1, 29)), Long.BYTES);
   }
 
   static byte[] randomText(SplittableRandom random, int length) {

@@ -102,7 +102,7 @@ public final class Plans {
   }
 
   static Expr date(int year, int month, int day) {
-    return leaf(ExprType.MysqlTime, Numbers.longBytes(PackedRows.day(year, month, day)), DATE);
+    return leaf(ExprType.MysqlTime, Numbers.longBytes(PackedRows.packDate(year, month, day)), DATE);
   }
 
   static Expr text(String value) {

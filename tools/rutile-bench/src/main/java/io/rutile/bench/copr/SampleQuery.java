@@ -68,13 +68,13 @@ enum SampleQuery {
       selection(call(ScalarFuncSig.LETime, LONG, column(6, DATE), date(1998, 9, 2))),
       aggregation(
           List.of(column(4, TEXT), column(5, TEXT)),
-          sum(money(0)),
-          sum(money(1)),
-          sum(discounted()),
+          sum(decimalColumn(0)),
+          sum(decimalColumn(1)),
+          sum(discountedPrice()),
           sum(
-              times(
-                  discounted(), call(ScalarFuncSig.PlusDecimal, DECIMAL, decimal("1"), money(3)))),
-          sum(money(2)),
+              multiply(
+                  discountedPrice(), call(ScalarFuncSig.PlusDecimal, DECIMAL, decimal("1"), decimalColumn(3)))),
+          sum(decimalColumn(2)),
           count())),
   Q6(
       "lineitem: TPC-H Q6",
@@ -83,15 +83,15 @@ enum SampleQuery {
       selection(
           call(ScalarFuncSig.GETime, LONG, column(3, DATE), date(1994, 1, 1)),
           call(ScalarFuncSig.LTTime, LONG, column(3, DATE), date(1995, 1, 1)),
-          call(ScalarFuncSig.GEDecimal, LONG, money(2), decimal("0.05")),
-          call(ScalarFuncSig.LEDecimal, LONG, money(2), decimal("0.07")),
-          call(ScalarFuncSig.LTDecimal, LONG, money(0), decimal("24"))),
-      aggregation(List.of(), sum(times(money(1), money(2))))),
+          call(ScalarFuncSig.GEDecimal, LONG, decimalColumn(2), decimal("0.05")),
+          call(ScalarFuncSig.LEDecimal, LONG, decimalColumn(2), decimal("0.07")),
+          call(ScalarFuncSig.LTDecimal, LONG, decimalColumn(0), decimal("24"))),
+      aggregation(List.of(), sum(multiply(decimalColumn(1), decimalColumn(2))))),
   KEY_GROUPS(
       "lineitem: sum(decimal) by line number",
       LINEITEM,
       List.of(2, 4),
-      aggregation(List.of(column(0, LONG)), sum(money(1)), count())),
+      aggregation(List.of(column(0, LONG)), sum(decimalColumn(1)), count())),
   LIKE(
       "lineitem: count(*) where comment like '%ab%'",
       LINEITEM,
@@ -102,13 +102,13 @@ enum SampleQuery {
   final String title;
   final SampleTable table;
   private final List<Integer> columnIds;
-  private final List<Executor> above;
+  private final List<Executor> parentExecutors;
 
-  SampleQuery(String title, SampleTable table, List<Integer> columnIds, Executor... above) {
+  SampleQuery(String title, SampleTable table, List<Integer> columnIds, Executor... parentExecutors) {
     this.title = title;
     this.table = table;
     this.columnIds = columnIds;
-    this.above = List.of(above);
+    this.parentExecutors = List.of(parentExecutors);
   }
 
   DAGRequest request() {
@@ -118,33 +118,33 @@ enum SampleQuery {
                 Executor.newBuilder()
                     .setTp(ExecType.TypeTableScan)
                     .setTblScan(table.scan(columnIds)))
-            .addAllExecutors(above)
+            .addAllExecutors(parentExecutors)
             .setEncodeType(EncodeType.TypeChunk)
             .setFlags(482)
             .setTimeZoneName("UTC");
-    for (int i = 0; i < outputs(); i++) {
+    for (int i = 0; i < outputCount(); i++) {
       request.addOutputOffsets(i);
     }
     return request.build();
   }
 
-  private int outputs() {
-    Executor last = above.isEmpty() ? Executor.getDefaultInstance() : above.getLast();
+  private int outputCount() {
+    Executor last = parentExecutors.isEmpty() ? Executor.getDefaultInstance() : parentExecutors.getLast();
     return last.hasAggregation()
         ? last.getAggregation().getAggFuncCount() + last.getAggregation().getGroupByCount()
         : columnIds.size();
   }
 
-  private static Expr money(int offset) {
+  private static Expr decimalColumn(int offset) {
     return column(offset, DECIMAL);
   }
 
   /** Q1's {@code price * (1 - discount)}. */
-  private static Expr discounted() {
-    return times(money(1), call(ScalarFuncSig.MinusDecimal, DECIMAL, decimal("1"), money(2)));
+  private static Expr discountedPrice() {
+    return multiply(decimalColumn(1), call(ScalarFuncSig.MinusDecimal, DECIMAL, decimal("1"), decimalColumn(2)));
   }
 
-  private static Expr times(Expr a, Expr b) {
+  private static Expr multiply(Expr a, Expr b) {
     return call(ScalarFuncSig.MultiplyDecimal, DECIMAL, a, b);
   }
 }

@@ -59,7 +59,7 @@ enum SampleTable {
    * status; ship date; comment.
    */
   LINEITEM(78, List.of(LONG, LONG, DECIMAL, DECIMAL, DECIMAL, DECIMAL, TEXT, TEXT, DATE, TEXT)) {
-    private static final int LINES = 4;
+    private static final int LINES_PER_ORDER = 4;
     private static final byte INT_DATUM = 3;
 
     @Override
@@ -67,9 +67,9 @@ enum SampleTable {
       return ByteBuffer.allocate(TableKeys.PREFIX_BYTES + 2 * (1 + Long.BYTES))
           .put(TableKeys.records(id))
           .put(INT_DATUM)
-          .putLong(row / LINES ^ Long.MIN_VALUE)
+          .putLong(row / LINES_PER_ORDER ^ Long.MIN_VALUE)
           .put(INT_DATUM)
-          .putLong(row % LINES ^ Long.MIN_VALUE)
+          .putLong(row % LINES_PER_ORDER ^ Long.MIN_VALUE)
           .array();
     }
 
@@ -145,9 +145,9 @@ enum SampleTable {
     for (long row = 0; row < rows; ) {
       WriteBatch batch = engine.newWriteBatch();
       for (int i = 0; i < ROWS_PER_BATCH && row < rows; i++, row += step) {
-        long committed = firstTs + (row << 18);
-        Write write = new Write(WriteType.PUT, committed - 50, row(random));
-        batch.put(Cf.WRITE, KeyCodec.encode(key(row), committed), write.encode());
+        long commitTs = firstTs + (row << 18);
+        Write write = new Write(WriteType.PUT, commitTs - 50, row(random));
+        batch.put(Cf.WRITE, KeyCodec.encode(key(row), commitTs), write.encode());
       }
       engine.write(batch, false);
     }

@@ -46,8 +46,8 @@ public final class TidbCalls implements Callable<Integer> {
   private static final int ROUNDS = 60;
   private static final int ROWS_PER_ROUND = 20;
   private static final int ROUNDS_PER_SPLIT = 20;
-  private static final int DAG = 103;
-  private static final List<TransactionOptions> COMMITS =
+  private static final int REQ_TYPE_DAG = 103;
+  private static final List<TransactionOptions> COMMIT_MODES =
       List.of(
           TransactionOptions.OPTIMISTIC.withOnePhaseCommit(false).withAsyncCommit(false),
           TransactionOptions.OPTIMISTIC.withOnePhaseCommit(false),
@@ -70,14 +70,14 @@ public final class TidbCalls implements Callable<Integer> {
         Leader leader = leaderOfTable(channels, pd);
         query(leader, PdClient.await(pd.tso()));
         inspectRow(leader, PdClient.await(pd.tso()));
-        TidbPdCalls.announce(channels.channel(pd.leaderAddress()));
+        TidbPdCalls.publishWatchedKey(channels.channel(pd.leaderAddress()));
         TidbPdCalls.locate(channels.channel(pd.leaderAddress()), pd.clusterId());
         if (round % ROUNDS_PER_SPLIT == 0) {
-          ByteString beforeRows = unsafeWrap(SampleTable.PLAIN.key(round - ROUNDS));
+          ByteString splitKey = unsafeWrap(SampleTable.PLAIN.key(round - ROUNDS));
           leader.store.splitRegion(
               SplitRegionRequest.newBuilder()
                   .setContext(leader.context)
-                  .addSplitKeys(beforeRows)
+                  .addSplitKeys(splitKey)
                   .build());
           query(
               leader,
@@ -90,7 +90,7 @@ public final class TidbCalls implements Callable<Integer> {
 
   private static void insert(Rutile db, int round) {
     SplittableRandom random = new SplittableRandom(round);
-    Transaction transaction = db.begin(COMMITS.get(round % COMMITS.size()));
+    Transaction transaction = db.begin(COMMIT_MODES.get(round % COMMIT_MODES.size()));
     for (int row = 0; row < ROWS_PER_ROUND; row++) {
       long number = (long) round * ROWS_PER_ROUND + row;
       Bytes key = Bytes.of(SampleTable.PLAIN.key(number));
@@ -125,7 +125,7 @@ public final class TidbCalls implements Callable<Integer> {
       leader.store.coprocessor(
           Request.newBuilder()
               .setContext(leader.context)
-              .setTp(DAG)
+              .setTp(REQ_TYPE_DAG)
               .setStartTs(now)
               .setData(plan)
               .addRanges(rows)

@@ -30,7 +30,7 @@ final class TidbPdCalls {
   private TidbPdCalls() {}
 
   /** Publishes a watched key under a lease, as TiDB does to announce a new schema. */
-  static void announce(Channel pd) throws StatusException, InterruptedException {
+  static void publishWatchedKey(Channel pd) throws StatusException, InterruptedException {
     KVGrpc.KVBlockingV2Stub etcd = KVGrpc.newBlockingV2Stub(pd);
     LeaseGrpc.LeaseBlockingV2Stub leases = LeaseGrpc.newBlockingV2Stub(pd);
     long lease =

@@ -22,13 +22,13 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     void onResponse(int lane, int slot, Response response);
 
     /** Called when the stream has failed, and again for each frame that is sent afterwards. */
-    void broken(BatchStream stream, Throwable cause);
+    void onBroken(BatchStream stream, Throwable cause);
   }
 
   private static final int SLOT_BITS = 16;
 
   /** A frozen store does not break its connections, so a timeout must detect it. */
-  private static final int SILENT_SECONDS_MAX = 5;
+  private static final int RESPONSE_TIMEOUT_SECONDS = 5;
 
   private final Receiver receiver;
   private final ClientCallStreamObserver<BatchCommandsRequest> requests;
@@ -40,7 +40,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   // The number of requests sent. Guarded by {@code requests}.
   private long sent;
   private long receivedAtLastCheck;
-  private int silentSeconds;
+  private int secondsWithoutResponse;
   private boolean closed;
 
   BatchStream(ManagedChannel channel, Receiver receiver) {
@@ -66,7 +66,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     }
     Throwable cause = failure;
     if (cause != null) {
-      receiver.broken(this, cause);
+      receiver.onBroken(this, cause);
     }
   }
 
@@ -78,14 +78,14 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
    * Cancels the stream if requests are pending and no response has arrived for too long. Call this
    * once a second.
    */
-  void checkSilence() {
+  void checkTimeout() {
     synchronized (requests) {
-      long now = received;
-      silentSeconds = now < sent && now == receivedAtLastCheck ? silentSeconds + 1 : 0;
-      receivedAtLastCheck = now;
-      if (silentSeconds >= SILENT_SECONDS_MAX && !closed) {
+      long receivedCount = received;
+      secondsWithoutResponse = receivedCount < sent && receivedCount == receivedAtLastCheck ? secondsWithoutResponse + 1 : 0;
+      receivedAtLastCheck = receivedCount;
+      if (secondsWithoutResponse >= RESPONSE_TIMEOUT_SECONDS && !closed) {
         closed = true;
-        requests.cancel("no response for " + SILENT_SECONDS_MAX + " s", null);
+        requests.cancel("no response for " + RESPONSE_TIMEOUT_SECONDS + " s", null);
       }
     }
   }
@@ -114,7 +114,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   @Override
   public void onError(Throwable cause) {
     failure = cause;
-    receiver.broken(this, cause);
+    receiver.onBroken(this, cause);
   }
 
   @Override

@@ -4,7 +4,7 @@ import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.copr.CoprBench;
 import io.rutile.bench.copr.TidbCalls;
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.bench.oltp.CeilingBench;
 import io.rutile.bench.oltp.OltpBench;
 import io.rutile.bench.raft.RaftBench;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Spec;
             + " hardware, so compare only runs from the same machine.")
 public final class BenchCommand implements Callable<Integer> {
   /** The warm-up before each measurement, which fills queues and raises CPU clock speeds. */
-  private static final int SETTLE_SECONDS = 1;
+  private static final int ROUND_WARMUP_SECONDS = 1;
 
   @Spec @Nullable CommandSpec spec;
 
@@ -74,7 +74,7 @@ public final class BenchCommand implements Callable<Integer> {
       description =
           "PD endpoints of a second Rutile or TiKV cluster that gets the same load in"
               + " interleaved runs.")
-  List<String> beside = List.of();
+  List<String> secondClusterPd = List.of();
 
   @Option(
       names = "--threads",
@@ -150,14 +150,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "5",
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "5",
       description = "Duration of a measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds;
@@ -180,7 +180,7 @@ public final class BenchCommand implements Callable<Integer> {
   boolean noLoad;
 
   @Option(names = "--no-limits", description = "Skip the baselines.")
-  boolean noLimits;
+  boolean noBaselines;
 
   @Option(
       names = "--limit-dir",
@@ -188,7 +188,7 @@ public final class BenchCommand implements Callable<Integer> {
       description =
           "Data directory of the bare engine baseline; use the same disk as the stores"
               + " (default: a temporary directory).")
-  @Nullable Path limitDirectory;
+  @Nullable Path baselineDirectory;
 
   @Option(names = "--json", description = "Print the result as JSON.")
   boolean json;
@@ -202,7 +202,7 @@ public final class BenchCommand implements Callable<Integer> {
             json ? _ -> {} : requireSpec().commandLine().getErr()::println);
     try (ClusterTarget cluster = new ClusterTarget("cluster", config, pd);
         @Nullable ClusterTarget other =
-            beside.isEmpty() ? null : new ClusterTarget("beside", config, beside)) {
+            secondClusterPd.isEmpty() ? null : new ClusterTarget("beside", config, secondClusterPd)) {
       List<Target> targets = new ArrayList<>();
       for (ClusterTarget target : other == null ? List.of(cluster) : List.of(cluster, other)) {
         if (!noLoad && config.workload() != LoadConfig.Workload.PUT) {
@@ -210,7 +210,7 @@ public final class BenchCommand implements Callable<Integer> {
         }
         targets.add(target);
       }
-      if (noLimits) {
+      if (noBaselines) {
         measure(config, targets, progress);
       } else {
         measureWithBaselines(config, targets, progress);
@@ -221,7 +221,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void measureWithBaselines(LoadConfig config, List<Target> clusters, Progress progress)
       throws InterruptedException, IOException {
-    Path directory = limitDirectory();
+    Path directory = createBaselineDirectory();
     try (Target echo = new EchoTarget(config);
         Target engine = new EngineBaseline(config, directory.resolve("db"))) {
       List<Target> targets = new ArrayList<>(clusters);
@@ -246,7 +246,7 @@ public final class BenchCommand implements Callable<Integer> {
     for (int round = 0; round < config.rounds(); round++) {
       for (Target target : round % 2 == 0 ? targets : targets.reversed()) {
         target.run(
-            Math.min(config.warmupSeconds(), SETTLE_SECONDS), config.durationSeconds(), progress);
+            Math.min(config.warmupSeconds(), ROUND_WARMUP_SECONDS), config.durationSeconds(), progress);
       }
     }
     List<Measurement> results = targets.stream().map(Target::measurement).toList();
@@ -279,8 +279,8 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private Path limitDirectory() throws IOException {
-    Path parent = limitDirectory;
+  private Path createBaselineDirectory() throws IOException {
+    Path parent = baselineDirectory;
     if (parent == null) {
       return TempDirectory.create("rutile-bench");
     }

@@ -22,7 +22,7 @@ final class ClusterRoutes implements Routes {
   }
 
   @Override
-  public @Nullable Destination of(byte[] key) {
+  public @Nullable Destination lookup(byte[] key) {
     Route route = regions.cached(key);
     if (route == null) {
       return null;
@@ -49,6 +49,6 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public void onUnreachable(Destination destination) {
-    regions.unreachable(destination.route());
+    regions.markUnreachable(destination.route());
   }
 }

@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
 /** Builds requests and classifies responses. Immutable. */
 final class Commands {
   /** The outcome of a request. */
-  enum Verdict {
+  enum Outcome {
     DONE,
     /** A region error: update the route and resend. */
     REROUTE,
@@ -127,28 +127,28 @@ final class Commands {
     return Request.newBuilder().setCommit(commit).build();
   }
 
-  Verdict classify(Response response) {
+  Outcome classify(Response response) {
     return switch (response.getCmdCase()) {
       case RAWGET ->
-          verdict(
+          rawOutcome(
               response.getRawGet().hasRegionError(), !response.getRawGet().getError().isEmpty());
       case RAWPUT ->
-          verdict(
+          rawOutcome(
               response.getRawPut().hasRegionError(), !response.getRawPut().getError().isEmpty());
-      case RAWSCAN -> verdict(response.getRawScan().hasRegionError(), false);
-      case GET -> conflict(response.getGet().hasRegionError(), response.getGet().hasError());
+      case RAWSCAN -> rawOutcome(response.getRawScan().hasRegionError(), false);
+      case GET -> txnOutcome(response.getGet().hasRegionError(), response.getGet().hasError());
       case SCAN ->
-          conflict(
+          txnOutcome(
               response.getScan().hasRegionError(),
               response.getScan().hasError()
                   || (response.getScan().getPairsCount() > 0
                       && response.getScan().getPairs(0).hasError()));
       case PREWRITE ->
-          conflict(
+          txnOutcome(
               response.getPrewrite().hasRegionError(), response.getPrewrite().getErrorsCount() > 0);
       case COMMIT ->
-          conflict(response.getCommit().hasRegionError(), response.getCommit().hasError());
-      default -> Verdict.FAILED;
+          txnOutcome(response.getCommit().hasRegionError(), response.getCommit().hasError());
+      default -> Outcome.FAILED;
     };
   }
 
@@ -166,11 +166,11 @@ final class Commands {
     };
   }
 
-  private static Verdict verdict(boolean regionError, boolean error) {
-    return regionError ? Verdict.REROUTE : error ? Verdict.FAILED : Verdict.DONE;
+  private static Outcome rawOutcome(boolean regionError, boolean error) {
+    return regionError ? Outcome.REROUTE : error ? Outcome.FAILED : Outcome.DONE;
   }
 
-  private static Verdict conflict(boolean regionError, boolean keyError) {
-    return regionError ? Verdict.REROUTE : keyError ? Verdict.CONFLICT : Verdict.DONE;
+  private static Outcome txnOutcome(boolean regionError, boolean keyError) {
+    return regionError ? Outcome.REROUTE : keyError ? Outcome.CONFLICT : Outcome.DONE;
   }
 }

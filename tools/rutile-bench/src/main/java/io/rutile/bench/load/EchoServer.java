@@ -92,12 +92,12 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
     return new StreamObserver<>() {
       @Override
       public void onNext(BatchCommandsRequest frame) {
-        BatchCommandsResponse.Builder answer = BatchCommandsResponse.newBuilder();
+        BatchCommandsResponse.Builder batch = BatchCommandsResponse.newBuilder();
         int count = frame.getRequestsCount();
         for (int i = 0; i < count; i++) {
-          answer.addResponses(answer(frame.getRequests(i)));
+          batch.addResponses(responseFor(frame.getRequests(i)));
         }
-        responses.onNext(answer.addAllRequestIds(frame.getRequestIdsList()).build());
+        responses.onNext(batch.addAllRequestIds(frame.getRequestIdsList()).build());
       }
 
       @Override
@@ -112,21 +112,21 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
     };
   }
 
-  private Response answer(Request request) {
+  private Response responseFor(Request request) {
     return switch (request.getCmdCase()) {
       case RAWGET -> get;
       case RAWPUT -> PUT;
       case RAWSCAN -> scan;
       case GET -> txnGet;
       case SCAN -> txnScan;
-      case PREWRITE -> prewritten(request.getPrewrite());
+      case PREWRITE -> prewriteResponse(request.getPrewrite());
       case COMMIT -> COMMIT;
       default -> Response.getDefaultInstance();
     };
   }
 
   /** Builds the response to a successful prewrite, in the requested commit mode. */
-  private static Response prewritten(PrewriteRequest request) {
+  private static Response prewriteResponse(PrewriteRequest request) {
     PrewriteResponse.Builder response = PrewriteResponse.newBuilder();
     if (request.getTryOnePc()) {
       response.setOnePcCommitTs(request.getStartVersion() + 1);

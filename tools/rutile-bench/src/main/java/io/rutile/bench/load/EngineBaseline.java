@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The storage baseline: the same operations on a bare engine in this process, without network, Raft
  * or transactions. Puts are synced individually from one thread per request in flight (at most
- * {@value #THREADS_MAX}), so that the engine group-commits them. Reads use one thread per CPU.
+ * {@value #MAX_THREADS}), so that the engine group-commits them. Reads use one thread per CPU.
  */
 final class EngineBaseline implements Target {
-  private static final int THREADS_MAX = 256;
+  private static final int MAX_THREADS = 256;
   private static final int LOAD_BATCH = 1000;
   private static final long BLOCK_CACHE_BYTES = 256L << 20;
 
@@ -53,11 +53,11 @@ final class EngineBaseline implements Target {
     stopped = false;
     KeyChooser.Zipf zipf = KeyChooser.Zipf.of(config.keys());
     List<Thread> threads = new ArrayList<>();
-    for (int i = 0; i < threads(); i++) {
+    for (int i = 0; i < threadCount(); i++) {
       KeyChooser chooser = new KeyChooser(config, zipf, i);
       threads.add(Thread.ofPlatform().name("engine-limit-" + i).start(() -> loop(chooser)));
     }
-    progress.watch(measurement, warmupSeconds, seconds, () -> failure.get() != null);
+    progress.runPhases(measurement, warmupSeconds, seconds, () -> failure.get() != null);
     stopped = true;
     for (Thread thread : threads) {
       thread.join();
@@ -74,10 +74,10 @@ final class EngineBaseline implements Target {
     engine.close();
   }
 
-  private int threads() {
+  private int threadCount() {
     return switch (config.workload()) {
       case GET, SCAN -> Math.min(config.concurrency(), Runtime.getRuntime().availableProcessors());
-      case PUT, MIXED -> Math.min(config.concurrency(), THREADS_MAX);
+      case PUT, MIXED -> Math.min(config.concurrency(), MAX_THREADS);
     };
   }
 
@@ -97,9 +97,9 @@ final class EngineBaseline implements Target {
     WriteBatch batch = engine.newWriteBatch();
     try {
       while (!stopped) {
-        Operation operation = chooser.operation();
+        Operation operation = chooser.nextOperation();
         byte[][] keys = chooser.keys(operation == Operation.PUT ? config.keysPerPut() : 1);
-        long started = System.nanoTime();
+        long startNanos = System.nanoTime();
         switch (operation) {
           case GET -> engine.get(Cf.DEFAULT, keys[0]);
           case PUT -> {
@@ -111,7 +111,7 @@ final class EngineBaseline implements Target {
           }
           case SCAN -> scan(keys[0]);
         }
-        measurement.done(System.nanoTime() - started);
+        measurement.recordSuccess(System.nanoTime() - startNanos);
       }
     } catch (RuntimeException e) {
       failure.compareAndSet(null, e);

@@ -17,7 +17,7 @@ final class KeyChooser {
     static final double ALPHA = 1 / (1 - THETA);
 
     /** Beyond this many keys, the sum is approximated by its integral. */
-    private static final long SUMMED_MAX = 1 << 20;
+    private static final long MAX_EXACT_TERMS = 1 << 20;
 
     static Zipf of(long keys) {
       double zetaN = zeta(keys);
@@ -27,12 +27,12 @@ final class KeyChooser {
 
     private static double zeta(long n) {
       double sum = 0;
-      long summed = Math.min(n, SUMMED_MAX);
-      for (long i = 1; i <= summed; i++) {
+      long exactTerms = Math.min(n, MAX_EXACT_TERMS);
+      for (long i = 1; i <= exactTerms; i++) {
         sum += 1 / Math.pow(i, THETA);
       }
-      if (n > summed) {
-        sum += (Math.pow(n, 1 - THETA) - Math.pow(summed, 1 - THETA)) / (1 - THETA);
+      if (n > exactTerms) {
+        sum += (Math.pow(n, 1 - THETA) - Math.pow(exactTerms, 1 - THETA)) / (1 - THETA);
       }
       return sum;
     }
@@ -56,13 +56,13 @@ final class KeyChooser {
   private final Zipf zipf;
   private final SplittableRandom random;
 
-  KeyChooser(LoadConfig config, Zipf zipf, long loop) {
+  KeyChooser(LoadConfig config, Zipf zipf, long lane) {
     this.config = config;
     this.zipf = zipf;
-    this.random = new SplittableRandom(config.seed() * 1_000_003 + loop);
+    this.random = new SplittableRandom(config.seed() * 1_000_003 + lane);
   }
 
-  Operation operation() {
+  Operation nextOperation() {
     return switch (config.workload()) {
       case GET -> Operation.GET;
       case PUT -> Operation.PUT;
@@ -73,19 +73,19 @@ final class KeyChooser {
 
   /** Returns consecutive keys from a random start; fewer if the key space is smaller. */
   byte[][] keys(int count) {
-    int found = (int) Math.min(count, config.keys());
-    long first = Math.min(index(), config.keys() - found);
-    byte[][] keys = new byte[found][];
-    for (int i = 0; i < found; i++) {
+    int keyCount = (int) Math.min(count, config.keys());
+    long first = Math.min(nextIndex(), config.keys() - keyCount);
+    byte[][] keys = new byte[keyCount][];
+    for (int i = 0; i < keyCount; i++) {
       keys[i] = key(first + i);
     }
     return keys;
   }
 
-  long index() {
+  long nextIndex() {
     return switch (config.distribution()) {
       case UNIFORM -> random.nextLong(config.keys());
-      case ZIPF -> scattered(zipf.rank(random.nextDouble()));
+      case ZIPF -> scatter(zipf.rank(random.nextDouble()));
     };
   }
 
@@ -93,15 +93,15 @@ final class KeyChooser {
   static byte[] key(long index) {
     byte[] key = new byte[PREFIX.length + DIGITS];
     System.arraycopy(PREFIX, 0, key, 0, PREFIX.length);
-    long rest = index;
-    for (int at = key.length - 1; at >= PREFIX.length; at--) {
-      key[at] = (byte) ('0' + rest % 10);
-      rest /= 10;
+    long remaining = index;
+    for (int position = key.length - 1; position >= PREFIX.length; position--) {
+      key[position] = (byte) ('0' + remaining % 10);
+      remaining /= 10;
     }
     return key;
   }
 
-  private long scattered(long rank) {
+  private long scatter(long rank) {
     long hash = (rank + 1) * 0x9E3779B97F4A7C15L;
     hash ^= hash >>> 29;
     hash *= 0xBF58476D1CE4E5B9L;

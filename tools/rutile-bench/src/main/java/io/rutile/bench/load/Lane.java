@@ -47,14 +47,14 @@ final class Lane {
      * The stream on which the response is expected. Whichever thread clears this handles the
      * outcome.
      */
-    private final AtomicReference<@Nullable BatchStream> awaited = new AtomicReference<>();
+    private final AtomicReference<@Nullable BatchStream> pendingStream = new AtomicReference<>();
   }
 
   private final int number;
   private final LoadRun run;
   private final KeyChooser chooser;
   private final Slot[] slots;
-  private final AtomicInteger due = new AtomicInteger();
+  private final AtomicInteger outstanding = new AtomicInteger();
   private boolean committing;
   private long commitTs;
   private long sentNanos;
@@ -69,38 +69,38 @@ final class Lane {
     this.slots = new Slot[run.config().batch()];
     Arrays.setAll(slots, i -> new Slot());
     // Stagger the lanes.
-    this.dueNanos = System.nanoTime() + run.config().frameNanos() * number / run.config().threads();
+    this.dueNanos = System.nanoTime() + run.config().frameIntervalNanos() * number / run.config().threads();
   }
 
   /** Begins the next frame, unless the run is over. */
-  void next() {
-    if (run.isOver()) {
-      run.laneEnded();
+  void sendNextFrame() {
+    if (run.isFinished()) {
+      run.onLaneEnded();
       return;
     }
     long now = System.nanoTime();
-    long interval = run.config().frameNanos();
+    long interval = run.config().frameIntervalNanos();
     if (interval == 0) {
       begin(now);
     } else if (dueNanos - now > 0) {
-      run.after(dueNanos - now, this::next);
+      run.schedule(dueNanos - now, this::sendNextFrame);
     } else {
       dueNanos += interval;
       begin(dueNanos - interval);
     }
   }
 
-  private void begin(long fromNanos) {
+  private void begin(long startNanos) {
     for (Slot slot : slots) {
-      slot.operation = chooser.operation();
+      slot.operation = chooser.nextOperation();
       slot.keys = chooser.keys(slot.operation == Operation.PUT ? run.config().keysPerPut() : 1);
       slot.prewritten = false;
       slot.countedAsError = false;
     }
     committing = false;
-    sentNanos = fromNanos;
+    sentNanos = startNanos;
     if (isTransactional()) {
-      run.timestamps(slots.length, this::sendAll);
+      run.withTimestamps(slots.length, this::sendAll);
     } else {
       sendAll(0);
     }
@@ -111,67 +111,67 @@ final class Lane {
   }
 
   /** Handles a response. Called on an event loop. */
-  void onResponse(int number, Response response) {
-    slots[number].awaited.setRelease(null);
+  void onResponse(int slotIndex, Response response) {
+    slots[slotIndex].pendingStream.setRelease(null);
     switch (run.commands().classify(response)) {
       case DONE -> {
         if (response.hasPrewrite()) {
-          prewritten(slots[number], response.getPrewrite());
+          onPrewritten(slots[slotIndex], response.getPrewrite());
         } else {
-          done(slots[number]);
+          recordCompletion(slots[slotIndex]);
         }
-        settle();
+        onRequestFinished();
       }
       case CONFLICT -> {
-        run.measurement().retried();
-        settle();
+        run.measurement().recordRetry();
+        onRequestFinished();
       }
       case FAILED -> {
-        run.measurement().failed();
-        settle();
+        run.measurement().recordError();
+        onRequestFinished();
       }
       case REROUTE ->
-          run.afterRegionError(
-              requireNonNull(slots[number].destination),
+          run.retryAfterRegionError(
+              requireNonNull(slots[slotIndex].destination),
               response,
-              () -> sendAgain(number),
-              this::settle);
+              () -> resend(slotIndex),
+              this::onRequestFinished);
     }
   }
 
   /** Resends the requests that a broken stream left without a response. */
   void recoverFrom(BatchStream broken, Throwable cause) {
     for (int i = 0; i < slots.length; i++) {
-      int number = i;
-      Slot slot = slots[number];
-      if (slot.awaited.compareAndSet(broken, null)) {
+      int slotIndex = i;
+      Slot slot = slots[slotIndex];
+      if (slot.pendingStream.compareAndSet(broken, null)) {
         if (!slot.countedAsError) {
           slot.countedAsError = true;
-          run.measurement().failed(cause);
+          run.measurement().recordError(cause);
         }
         run.routes().onUnreachable(requireNonNull(slot.destination));
-        run.afterFailure(() -> sendAgain(number));
+        run.retryAfterBackoff(() -> resend(slotIndex));
       }
     }
   }
 
-  private void done(Slot slot) {
-    run.measurement().done(slot.operation, System.nanoTime() - sentNanos);
+  private void recordCompletion(Slot slot) {
+    run.measurement().recordSuccess(slot.operation, System.nanoTime() - sentNanos);
   }
 
-  private void prewritten(Slot slot, PrewriteResponse response) {
+  private void onPrewritten(Slot slot, PrewriteResponse response) {
     if (response.getOnePcCommitTs() != 0) {
-      done(slot);
+      recordCompletion(slot);
     } else if (run.config().commit() == LoadConfig.Commit.ASYNC && response.getMinCommitTs() != 0) {
-      done(slot);
-      run.lateCommits().send(number, slot.keys, slot.startTs, response.getMinCommitTs());
+      recordCompletion(slot);
+      run.backgroundCommits().send(number, slot.keys, slot.startTs, response.getMinCommitTs());
     } else {
       slot.prewritten = true;
     }
   }
 
-  private void settle() {
-    if (due.decrementAndGet() > 0) {
+  private void onRequestFinished() {
+    if (outstanding.decrementAndGet() > 0) {
       return;
     }
     int commits = 0;
@@ -181,20 +181,20 @@ final class Lane {
       }
     }
     if (commits == 0) {
-      next();
+      sendNextFrame();
       return;
     }
     committing = true;
-    due.set(commits);
-    run.timestamps(1, this::sendCommits);
+    outstanding.set(commits);
+    run.withTimestamps(1, this::sendCommits);
   }
 
   private void sendAll(long firstTs) {
-    due.set(slots.length);
+    outstanding.set(slots.length);
     Map<String, Frame> frames = new LinkedHashMap<>();
-    for (int number = 0; number < slots.length; number++) {
-      slots[number].startTs = firstTs + number;
-      add(frames, number);
+    for (int slotIndex = 0; slotIndex < slots.length; slotIndex++) {
+      slots[slotIndex].startTs = firstTs + slotIndex;
+      add(frames, slotIndex);
     }
     send(frames);
   }
@@ -202,34 +202,34 @@ final class Lane {
   private void sendCommits(long timestamp) {
     commitTs = timestamp;
     Map<String, Frame> frames = new LinkedHashMap<>();
-    for (int number = 0; number < slots.length; number++) {
-      if (slots[number].prewritten) {
-        add(frames, number);
+    for (int slotIndex = 0; slotIndex < slots.length; slotIndex++) {
+      if (slots[slotIndex].prewritten) {
+        add(frames, slotIndex);
       }
     }
     send(frames);
   }
 
-  private void sendAgain(int number) {
+  private void resend(int slotIndex) {
     Map<String, Frame> frames = new LinkedHashMap<>();
-    add(frames, number);
+    add(frames, slotIndex);
     send(frames);
   }
 
-  private void add(Map<String, Frame> frames, int number) {
-    Slot slot = slots[number];
-    Destination destination = run.routes().of(slot.keys[0]);
+  private void add(Map<String, Frame> frames, int slotIndex) {
+    Slot slot = slots[slotIndex];
+    Destination destination = run.routes().lookup(slot.keys[0]);
     if (destination == null) {
-      run.afterLocating(slot.keys[0], () -> sendAgain(number));
+      run.retryAfterLocating(slot.keys[0], () -> resend(slotIndex));
       return;
     }
     Frame frame =
         frames.computeIfAbsent(
             destination.address(), address -> new Frame(run.stream(address, this.number)));
-    frame.ids.add(BatchStream.id(this.number, number));
+    frame.ids.add(BatchStream.id(this.number, slotIndex));
     frame.requests.add(request(slot, destination));
     slot.destination = destination;
-    slot.awaited.setRelease(frame.stream);
+    slot.pendingStream.setRelease(frame.stream);
   }
 
   private Request request(Slot slot, Destination destination) {
@@ -241,14 +241,14 @@ final class Lane {
     if (slot.operation != Operation.PUT) {
       return commands.read(slot.operation, slot.keys[0], context, slot.startTs);
     }
-    byte[][] all = slot.keys;
-    slot.keys = destination.keysWithin(all);
+    byte[][] allKeys = slot.keys;
+    slot.keys = destination.keysWithin(allKeys);
     if (committing) {
-      if (slot.keys.length < all.length) { // The region has split since the prewrite.
-        run.lateCommits()
+      if (slot.keys.length < allKeys.length) { // The region has split since the prewrite.
+        run.backgroundCommits()
             .send(
                 number,
-                Arrays.copyOfRange(all, slot.keys.length, all.length),
+                Arrays.copyOfRange(allKeys, slot.keys.length, allKeys.length),
                 slot.startTs,
                 commitTs);
       }

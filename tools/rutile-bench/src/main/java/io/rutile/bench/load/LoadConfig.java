@@ -65,18 +65,18 @@ public record LoadConfig(
   }
 
   public LoadConfig {
-    requireIn("threads", threads, 1, 1 << 12);
-    requireIn("connections", connections, 1, 1 << 12);
-    requireIn("batch", batch, 1, 1 << 12);
-    requireIn("value-size", valueBytes, 1, 6 << 20);
-    requireIn("keys", keys, 1, 1L << 32);
-    requireIn("read-percent", readPercent, 0, 100);
-    requireIn("scan-limit", scanLimit, 1, 10_000);
-    requireIn("txn-keys", txnKeys, 1, 1000);
-    requireIn("rate", rate, 0, 100_000_000);
-    requireIn("warmup", warmupSeconds, 0, 3600);
-    requireIn("duration", durationSeconds, 1, 86_400);
-    requireIn("rounds", rounds, 1, 1000);
+    requireInRange("threads", threads, 1, 1 << 12);
+    requireInRange("connections", connections, 1, 1 << 12);
+    requireInRange("batch", batch, 1, 1 << 12);
+    requireInRange("value-size", valueBytes, 1, 6 << 20);
+    requireInRange("keys", keys, 1, 1L << 32);
+    requireInRange("read-percent", readPercent, 0, 100);
+    requireInRange("scan-limit", scanLimit, 1, 10_000);
+    requireInRange("txn-keys", txnKeys, 1, 1000);
+    requireInRange("rate", rate, 0, 100_000_000);
+    requireInRange("warmup", warmupSeconds, 0, 3600);
+    requireInRange("duration", durationSeconds, 1, 86_400);
+    requireInRange("rounds", rounds, 1, 1000);
   }
 
   /** Returns the number of keys that one PUT writes. */
@@ -85,7 +85,7 @@ public record LoadConfig(
   }
 
   /** Returns the interval between a lane's frames at a fixed rate; otherwise 0. */
-  long frameNanos() {
+  long frameIntervalNanos() {
     return rate == 0 ? 0 : Math.max(1, 1_000_000_000L * concurrency() / rate);
   }
 
@@ -94,7 +94,7 @@ public record LoadConfig(
     return threads * batch;
   }
 
-  private static void requireIn(String name, long value, long low, long high) {
+  private static void requireInRange(String name, long value, long low, long high) {
     if (value < low || value > high) {
       throw new IllegalArgumentException(
           "--" + name + " must be in the range " + low + ".." + high + ", got " + value);

@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  * stores and PD, which it counts as errors.
  */
 final class LoadRun implements BatchStream.Receiver {
-  private static final long REROUTE_MILLIS = 10;
+  private static final long REROUTE_DELAY_MILLIS = 10;
   private static final long FAILURE_BACKOFF_MILLIS = 100;
 
   /** A waiting lane checks this often whether the run is over. */
-  private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * How long the lanes get to finish their frames. Requests still in flight after that are
    * abandoned.
    */
-  private static final long DRAIN_SECONDS_MAX = 15;
+  private static final long DRAIN_TIMEOUT_SECONDS = 15;
 
   private final LoadConfig config;
   private final Routes routes;
@@ -39,7 +39,7 @@ final class LoadRun implements BatchStream.Receiver {
   private final Measurement measurement;
   private final ConcurrentHashMap<String, BatchStream> streams = new ConcurrentHashMap<>();
   private final List<Lane> lanes = new ArrayList<>();
-  private final LateCommits lateCommits = new LateCommits(this);
+  private final BackgroundCommits backgroundCommits = new BackgroundCommits(this);
   private final CountDownLatch running;
 
   /** Schedules retries, and drops those that arrive after the run has ended. */
@@ -49,7 +49,7 @@ final class LoadRun implements BatchStream.Receiver {
           Thread.ofPlatform().name("bench-timer").daemon().factory(),
           new ThreadPoolExecutor.DiscardPolicy());
 
-  private volatile boolean over;
+  private volatile boolean finished;
 
   /**
    * Prepares a run.
@@ -79,11 +79,11 @@ final class LoadRun implements BatchStream.Receiver {
   void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
     try {
       timer.scheduleWithFixedDelay(
-          () -> streams.values().forEach(BatchStream::checkSilence), 1, 1, TimeUnit.SECONDS);
-      lanes.forEach(Lane::next);
-      progress.watch(measurement, warmupSeconds, seconds, () -> false);
-      over = true;
-      running.await(DRAIN_SECONDS_MAX, TimeUnit.SECONDS);
+          () -> streams.values().forEach(BatchStream::checkTimeout), 1, 1, TimeUnit.SECONDS);
+      lanes.forEach(Lane::sendNextFrame);
+      progress.runPhases(measurement, warmupSeconds, seconds, () -> false);
+      finished = true;
+      running.await(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
       timer.shutdownNow();
       streams.values().forEach(BatchStream::finish);
@@ -106,15 +106,15 @@ final class LoadRun implements BatchStream.Receiver {
     return measurement;
   }
 
-  LateCommits lateCommits() {
-    return lateCommits;
+  BackgroundCommits backgroundCommits() {
+    return backgroundCommits;
   }
 
-  boolean isOver() {
-    return over;
+  boolean isFinished() {
+    return finished;
   }
 
-  void laneEnded() {
+  void onLaneEnded() {
     running.countDown();
   }
 
@@ -134,73 +134,73 @@ final class LoadRun implements BatchStream.Receiver {
   }
 
   /** Calls back with the first of {@code count} consecutive timestamps. */
-  void timestamps(int count, LongConsumer use) {
+  void withTimestamps(int count, LongConsumer callback) {
     if (pd == null) {
-      use.accept(1);
+      callback.accept(1);
       return;
     }
     pd.tsoBatch(count)
         .whenComplete((range, cause) -> {
           if (range == null) {
-            measurement.failed(cause);
-            afterFailure(() -> timestamps(count, use));
+            measurement.recordError(cause);
+            retryAfterBackoff(() -> withTimestamps(count, callback));
           } else {
-            use.accept(range.first());
+            callback.accept(range.first());
           }
         });
   }
 
   /** Calls back after this delay or sooner, so the caller must check the clock again. */
-  void after(long nanos, Runnable again) {
-    timer.schedule(again, Math.min(nanos, WAIT_NANOS_MAX), TimeUnit.NANOSECONDS);
+  void schedule(long nanos, Runnable retry) {
+    timer.schedule(retry, Math.min(nanos, MAX_WAIT_NANOS), TimeUnit.NANOSECONDS);
   }
 
-  /** Runs {@code again} once the lookup of the key's region has succeeded or failed. */
-  void afterLocating(byte[] key, Runnable again) {
+  /** Runs {@code retry} once the lookup of the key's region has succeeded or failed. */
+  void retryAfterLocating(byte[] key, Runnable retry) {
     routes
         .locate(key)
         .whenComplete((found, cause) -> {
           if (cause == null) {
-            timer.execute(again);
+            timer.execute(retry);
           } else {
-            measurement.failed(cause);
-            afterFailure(again);
+            measurement.recordError(cause);
+            retryAfterBackoff(retry);
           }
         });
   }
 
-  /** Handles a region error. Calls {@code giveUp} if no retry can succeed, else {@code again}. */
-  void afterRegionError(Destination refused, Response response, Runnable again, Runnable giveUp) {
+  /** Handles a region error. Calls {@code giveUp} if no retry can succeed, else {@code retry}. */
+  void retryAfterRegionError(Destination destination, Response response, Runnable retry, Runnable giveUp) {
     routes
-        .onRegionError(refused, Commands.regionError(response))
-        .whenComplete((due, cause) -> {
+        .onRegionError(destination, Commands.regionError(response))
+        .whenComplete((unused, cause) -> {
           if (cause == null) {
-            measurement.retried();
-            timer.schedule(again, REROUTE_MILLIS, TimeUnit.MILLISECONDS);
+            measurement.recordRetry();
+            timer.schedule(retry, REROUTE_DELAY_MILLIS, TimeUnit.MILLISECONDS);
           } else {
-            measurement.failed(cause);
+            measurement.recordError(cause);
             giveUp.run();
           }
         });
   }
 
   /** Calls back after the backoff for a server that is down. */
-  void afterFailure(Runnable again) {
-    timer.schedule(again, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
+  void retryAfterBackoff(Runnable retry) {
+    timer.schedule(retry, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   @Override
   public void onResponse(int lane, int slot, Response response) {
-    if (slot >= LateCommits.FIRST_NUMBER) {
-      lateCommits.onResponse(BatchStream.id(lane, slot), response);
+    if (slot >= BackgroundCommits.FIRST_SLOT) {
+      backgroundCommits.onResponse(BatchStream.id(lane, slot), response);
     } else {
       lanes.get(lane).onResponse(slot, response);
     }
   }
 
   @Override
-  public void broken(BatchStream stream, Throwable cause) {
+  public void onBroken(BatchStream stream, Throwable cause) {
     lanes.forEach(lane -> lane.recoverFrom(stream, cause));
-    lateCommits.recoverFrom(stream);
+    backgroundCommits.recoverFrom(stream);
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes every key once before reads are measured. */
 final class Loader {
   private static final int BATCH_KEYS = 256;
-  private static final int BATCH_BYTES_MAX = 1 << 20;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
   private static final int WRITERS = 8;
 
   private final LoadConfig config;
@@ -31,8 +31,8 @@ final class Loader {
 
   void load(Progress progress) throws InterruptedException {
     Bytes value = Bytes.of(new Commands(config).value().toByteArray());
-    int step = Math.max(1, Math.min(BATCH_KEYS, BATCH_BYTES_MAX / config.valueBytes()));
-    progress.announce("loading " + config.keys() + " keys");
+    int step = Math.max(1, Math.min(BATCH_KEYS, MAX_BATCH_BYTES / config.valueBytes()));
+    progress.logPhase("loading " + config.keys() + " keys");
     try (@Nullable ProgressBar bar = progress.open("load", config.keys(), " keys");
         ExecutorService writers = Executors.newFixedThreadPool(WRITERS)) {
       List<Future<?>> writes = new ArrayList<>();

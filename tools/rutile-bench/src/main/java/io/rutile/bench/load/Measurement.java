@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * {@link #start()} and {@link #stop()} are kept.
  */
 final class Measurement {
-  private static final long LATENCY_NANOS_MAX = 3_600_000_000_000L;
-  private static final int DIGITS = 3;
+  private static final long MAX_LATENCY_NANOS = 3_600_000_000_000L;
+  private static final int SIGNIFICANT_DIGITS = 3;
   private static final long SLOW_NANOS = 10_000_000;
   private static final long INTERVAL_MILLIS = 100;
 
   private final String name;
-  private final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_NANOS_MAX, DIGITS);
+  private final ConcurrentHistogram latencies = new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
   private final Map<Operation, ConcurrentHistogram> latenciesByType = new ConcurrentSkipListMap<>();
 
   /**
@@ -45,7 +45,7 @@ final class Measurement {
   private long measuredNanos;
 
   /** The servers' CPU time in the finished measurements, or NaN. */
-  private double usedSeconds;
+  private double serverCpuSeconds;
 
   Measurement(String name) {
     this.name = name;
@@ -76,7 +76,7 @@ final class Measurement {
   }
 
   void start() {
-    usedSeconds -= serverSeconds();
+    serverCpuSeconds -= serverSeconds();
     startNanos = System.nanoTime();
     running = true;
   }
@@ -84,13 +84,13 @@ final class Measurement {
   void stop() {
     running = false;
     measuredNanos += System.nanoTime() - startNanos;
-    usedSeconds += serverSeconds();
+    serverCpuSeconds += serverSeconds();
   }
 
-  void done(long latencyNanos) {
+  void recordSuccess(long latencyNanos) {
     if (running) {
       operations.increment();
-      latencies.recordValue(Math.min(latencyNanos, LATENCY_NANOS_MAX));
+      latencies.recordValue(Math.min(latencyNanos, MAX_LATENCY_NANOS));
       if (latencyNanos > SLOW_NANOS) {
         long now = System.currentTimeMillis();
         slowIntervals
@@ -101,25 +101,25 @@ final class Measurement {
   }
 
   /** Records a successful operation, both in the totals and under its type. */
-  void done(Operation type, long latencyNanos) {
-    done(latencyNanos);
+  void recordSuccess(Operation type, long latencyNanos) {
+    recordSuccess(latencyNanos);
     if (running) {
       latenciesByType
-          .computeIfAbsent(type, _ -> new ConcurrentHistogram(LATENCY_NANOS_MAX, DIGITS))
-          .recordValue(Math.min(latencyNanos, LATENCY_NANOS_MAX));
+          .computeIfAbsent(type, _ -> new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS))
+          .recordValue(Math.min(latencyNanos, MAX_LATENCY_NANOS));
     }
   }
 
-  void failed() {
+  void recordError() {
     if (running) {
       errors.increment();
     }
   }
 
   /** Records a request that got no response or cannot succeed. */
-  void failed(Throwable cause) {
+  void recordError(Throwable cause) {
     lastError = cause.getMessage();
-    failed();
+    recordError();
   }
 
   long errors() {
@@ -137,7 +137,7 @@ final class Measurement {
   }
 
   /** Records a retry after a region error or a lock conflict. */
-  void retried() {
+  void recordRetry() {
     if (running) {
       retries.increment();
     }
@@ -157,10 +157,10 @@ final class Measurement {
 
   /** Returns the servers' CPU time per operation, or NaN if they do not report it. */
   double serverMicros() {
-    return usedSeconds * 1e6 / operations();
+    return serverCpuSeconds * 1e6 / operations();
   }
 
-  double millis(double percentile) {
+  double latencyMillis(double percentile) {
     return latencies.getValueAtPercentile(percentile) / 1e6;
   }
 
@@ -182,7 +182,7 @@ final class Measurement {
   }
 
   /**
-   * Formats a table row to go under {@link #tableHead()}. A mixed workload gets an additional row
+   * Formats a table row to go under {@link #tableHeader()}. A mixed workload gets an additional row
    * per operation type.
    */
   String toRow() {
@@ -203,10 +203,10 @@ final class Measurement {
 
   /** Returns the latencies by operation type; empty unless the workload was mixed. */
   private Map<String, Histogram> byType() {
-    Map<String, Histogram> named = new LinkedHashMap<>();
+    Map<String, Histogram> byName = new LinkedHashMap<>();
     latenciesByType.forEach(
-        (type, histogram) -> named.put(type.name().toLowerCase(Locale.ROOT), histogram));
-    return named.size() > 1 ? named : Map.of();
+        (type, histogram) -> byName.put(type.name().toLowerCase(Locale.ROOT), histogram));
+    return byName.size() > 1 ? byName : Map.of();
   }
 
   private String latencyColumns(String label, Histogram histogram) {
@@ -230,7 +230,7 @@ final class Measurement {
     return millis;
   }
 
-  static String tableHead() {
+  static String tableHeader() {
     return String.format(
         Locale.ROOT,
         "%-22s %12s %9s %9s %9s %9s %9s %10s %8s %8s",

@@ -14,38 +14,38 @@ import org.jspecify.annotations.Nullable;
 final class Progress {
   private static final long STEP_MILLIS = 200;
 
-  private final boolean shown;
-  private final Consumer<String> phases;
+  private final boolean showBars;
+  private final Consumer<String> phaseLog;
 
   /**
-   * @param shown whether there is a terminal for progress bars
-   * @param phases receives a line at the start of each phase if there is no terminal
+   * @param showBars whether there is a terminal for progress bars
+   * @param phaseLog receives a line at the start of each phase if there is no terminal
    */
-  Progress(boolean shown, Consumer<String> phases) {
-    this.shown = shown;
-    this.phases = shown ? _ -> {} : phases;
+  Progress(boolean showBars, Consumer<String> phaseLog) {
+    this.showBars = showBars;
+    this.phaseLog = showBars ? _ -> {} : phaseLog;
   }
 
-  void announce(String phase) {
-    phases.accept(phase);
+  void logPhase(String phase) {
+    phaseLog.accept(phase);
   }
 
   /**
    * Sleeps through the warm-up and then the measurement, if any. Returns early if the run is
    * aborted.
    */
-  void watch(Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted)
+  void runPhases(Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted)
       throws InterruptedException {
     long total = TimeUnit.SECONDS.toMillis(warmupSeconds + seconds);
     try (@Nullable ProgressBar bar = open(measurement.name(), total, " ms")) {
       if (warmupSeconds > 0) {
-        announce(measurement.name() + ": warming up for " + warmupSeconds + " s");
+        logPhase(measurement.name() + ": warming up for " + warmupSeconds + " s");
       }
-      waitOut(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, aborted);
+      sleepWithProgress(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, aborted);
       if (seconds > 0) {
-        announce(measurement.name() + ": measuring for " + seconds + " s");
+        logPhase(measurement.name() + ": measuring for " + seconds + " s");
         measurement.start();
-        waitOut(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, aborted);
+        sleepWithProgress(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, aborted);
         measurement.stop();
       }
     }
@@ -56,7 +56,7 @@ final class Progress {
    * are not shown.
    */
   @Nullable ProgressBar open(String task, long total, String unit) {
-    if (!shown) {
+    if (!showBars) {
       return null;
     }
     return new ProgressBarBuilder()
@@ -68,7 +68,7 @@ final class Progress {
         .build();
   }
 
-  private static void waitOut(
+  private static void sleepWithProgress(
       long millis,
       @Nullable ProgressBar bar,
       @Nullable Measurement measurement,
@@ -76,8 +76,8 @@ final class Progress {
       throws InterruptedException {
     Clock clock = Clock.system();
     long end = clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(millis);
-    for (long left = millis; left > 0 && !aborted.getAsBoolean(); ) {
-      long step = Math.min(STEP_MILLIS, left);
+    for (long remainingMillis = millis; remainingMillis > 0 && !aborted.getAsBoolean(); ) {
+      long step = Math.min(STEP_MILLIS, remainingMillis);
       if (!clock.awaitMonotonic(clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(step))) {
         throw new InterruptedException("interrupted while waiting for a run");
       }
@@ -85,7 +85,7 @@ final class Progress {
         bar.stepBy(step);
         bar.setExtraMessage(measurement == null ? "warm-up" : status(measurement));
       }
-      left = TimeUnit.NANOSECONDS.toMillis(end - clock.monotonicNanos());
+      remainingMillis = TimeUnit.NANOSECONDS.toMillis(end - clock.monotonicNanos());
     }
   }
 

@@ -43,7 +43,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
               config.txnKeys(),
               lower(config.commit())));
     }
-    text.append(Measurement.tableHead());
+    text.append(Measurement.tableHeader());
     for (Measurement measurement : measurements) {
       text.append(System.lineSeparator()).append(measurement.toRow());
     }
@@ -55,7 +55,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
       text.append(String.format(Locale.ROOT, "%ncluster / beside:"));
       secondClusterRatios()
           .forEach(
-              (what, ratio) -> text.append(String.format(Locale.ROOT, "  %s %.2f", what, ratio)));
+              (metric, ratio) -> text.append(String.format(Locale.ROOT, "  %s %.2f", metric, ratio)));
     }
     return text.toString();
   }
@@ -79,8 +79,8 @@ record Report(LoadConfig config, List<Measurement> measurements) {
   Map<String, Double> ratios() {
     Map<String, Double> ratios = new LinkedHashMap<>();
     double cluster = measurements.getFirst().perSecond();
-    for (Measurement limit : measurements.subList(1, measurements.size())) {
-      ratios.put(limit.name(), cluster / limit.perSecond());
+    for (Measurement other : measurements.subList(1, measurements.size())) {
+      ratios.put(other.name(), cluster / other.perSecond());
     }
     return ratios;
   }
@@ -97,8 +97,8 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     Measurement other = measurements.get(1);
     Map<String, Double> ratios = new LinkedHashMap<>();
     ratios.put("rate", cluster.perSecond() / other.perSecond());
-    ratios.put("p50", cluster.millis(50) / other.millis(50));
-    ratios.put("p99", cluster.millis(99) / other.millis(99));
+    ratios.put("p50", cluster.latencyMillis(50) / other.latencyMillis(50));
+    ratios.put("p99", cluster.latencyMillis(99) / other.latencyMillis(99));
     double server = cluster.serverMicros() / other.serverMicros();
     if (!Double.isNaN(server)) {
       ratios.put("server time", server);

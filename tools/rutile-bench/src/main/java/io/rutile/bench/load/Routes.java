@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /** Routes requests by key. Thread-safe and non-blocking. */
 interface Routes {
   /** Returns null if the key has to be {@linkplain #locate located} first. */
-  @Nullable Destination of(byte[] key);
+  @Nullable Destination lookup(byte[] key);
 
-  /** Completes when {@link #of} is likely to have a route for the key. */
+  /** Completes when {@link #lookup} is likely to have a route for the key. */
   CompletableFuture<?> locate(byte[] key);
 
   /** Handles a region error. Completes when a retry is due, and fails if none can succeed. */

@@ -49,7 +49,7 @@ final class SerializableBench implements Callable<Integer> {
   private static final TransactionOptions TWO_PHASE =
       TransactionOptions.OPTIMISTIC.withAsyncCommit(false).withOnePhaseCommit(false);
 
-  enum Load {
+  enum Workload {
     /** Reads two of the caller's own keys and writes two others. */
     GET,
     /** Scans ten of the caller's own keys and writes two others. */
@@ -71,7 +71,7 @@ final class SerializableBench implements Callable<Integer> {
       split = ",",
       defaultValue = "get,scan,contended",
       description = "Workloads to run (default: ${DEFAULT-VALUE}).")
-  List<Load> loads = List.of();
+  List<Workload> loads = List.of();
 
   @Option(
       names = "--callers",
@@ -99,7 +99,7 @@ final class SerializableBench implements Callable<Integer> {
   int roundMillis;
 
   /** One isolation level's results, and the commits of each caller. */
-  private record Side(TransactionOptions options, Measurement measurement, long[] commits) {}
+  private record Variant(TransactionOptions options, Measurement measurement, long[] commits) {}
 
   @Override
   public Integer call() throws InterruptedException {
@@ -115,9 +115,9 @@ final class SerializableBench implements Callable<Integer> {
               db.update(txn ->
                   IntStream.range(0, KEYS_PER_CALLER)
                       .forEach(i -> txn.put(key(caller, i), VALUE))));
-      out.println(Measurement.tableHead());
-      for (Load load : loads) {
-        compare(db, load, out);
+      out.println(Measurement.tableHeader());
+      for (Workload workload : loads) {
+        compare(db, workload, out);
       }
     } catch (RutileClientException e) {
       throw new BenchException(ErrorCategory.RETRY_LATER, String.valueOf(e.getMessage()), e);
@@ -133,23 +133,23 @@ final class SerializableBench implements Callable<Integer> {
     }
   }
 
-  private void compare(Rutile db, Load load, PrintWriter out) throws InterruptedException {
-    String name = load.name().toLowerCase(Locale.ROOT);
+  private void compare(Rutile db, Workload workload, PrintWriter out) throws InterruptedException {
+    String name = workload.name().toLowerCase(Locale.ROOT);
     for (int round = 0; round < warmupRounds; round++) {
-      run(db, load, side(name, TWO_PHASE));
-      run(db, load, side(name, TransactionOptions.SERIALIZABLE));
+      run(db, workload, newVariant(name, TWO_PHASE));
+      run(db, workload, newVariant(name, TransactionOptions.SERIALIZABLE));
     }
-    Side baseline = side(name + " 2PC", TWO_PHASE);
-    Side serializable = side(name + " serializable", TransactionOptions.SERIALIZABLE);
-    List<Side> sides = List.of(baseline, serializable);
+    Variant baseline = newVariant(name + " 2PC", TWO_PHASE);
+    Variant serializable = newVariant(name + " serializable", TransactionOptions.SERIALIZABLE);
+    List<Variant> variants = List.of(baseline, serializable);
     for (int round = 0; round < rounds; round++) {
-      for (Side side : round % 2 == 0 ? sides : sides.reversed()) {
-        run(db, load, side);
+      for (Variant variant : round % 2 == 0 ? variants : variants.reversed()) {
+        run(db, workload, variant);
       }
     }
-    for (Side side : sides) {
-      side.measurement().requireOperations();
-      out.println(side.measurement().toRow());
+    for (Variant variant : variants) {
+      variant.measurement().requireOperations();
+      out.println(variant.measurement().toRow());
     }
     out.printf(
         Locale.ROOT,
@@ -161,55 +161,55 @@ final class SerializableBench implements Callable<Integer> {
     out.flush();
   }
 
-  private Side side(String name, TransactionOptions options) {
-    return new Side(options, new Measurement(name), new long[callers]);
+  private Variant newVariant(String name, TransactionOptions options) {
+    return new Variant(options, new Measurement(name), new long[callers]);
   }
 
   /**
    * Runs one round. The measurement includes the transactions in flight at the end, which are the
    * slowest.
    */
-  private void run(Rutile db, Load load, Side side) throws InterruptedException {
+  private void run(Rutile db, Workload workload, Variant variant) throws InterruptedException {
     AtomicBoolean stop = new AtomicBoolean();
     List<Thread> threads = new ArrayList<>();
-    side.measurement().start();
+    variant.measurement().start();
     for (int i = 0; i < callers; i++) {
       int caller = i;
-      threads.add(Thread.startVirtualThread(() -> loop(db, load, side, caller, stop)));
+      threads.add(Thread.startVirtualThread(() -> loop(db, workload, variant, caller, stop)));
     }
     Thread.sleep(Duration.ofMillis(roundMillis));
     stop.set(true);
     for (Thread thread : threads) {
       thread.join();
     }
-    side.measurement().stop();
+    variant.measurement().stop();
   }
 
-  private static void loop(Rutile db, Load load, Side side, int caller, AtomicBoolean stop) {
-    RandomGenerator random = new SplittableRandom(caller + side.commits()[caller]);
+  private static void loop(Rutile db, Workload workload, Variant variant, int caller, AtomicBoolean stop) {
+    RandomGenerator random = new SplittableRandom(caller + variant.commits()[caller]);
     do {
       long start = System.nanoTime();
       AtomicInteger attempts = new AtomicInteger();
       try {
         db.update(
-            side.options(),
+            variant.options(),
             txn -> {
               if (attempts.getAndIncrement() > 0) {
-                side.measurement().retried();
+                variant.measurement().recordRetry();
               }
-              transact(txn, load, caller, random);
+              transact(txn, workload, caller, random);
             });
-        side.measurement().done(System.nanoTime() - start);
-        side.commits()[caller]++;
+        variant.measurement().recordSuccess(System.nanoTime() - start);
+        variant.commits()[caller]++;
       } catch (RutileClientException e) {
-        side.measurement().failed(e);
+        variant.measurement().recordError(e);
       }
     } while (!stop.get());
   }
 
-  private static void transact(Transaction txn, Load load, int caller, RandomGenerator random) {
+  private static void transact(Transaction txn, Workload workload, int caller, RandomGenerator random) {
     int first = random.nextInt(KEYS_PER_CALLER - SCANNED_KEYS - 1);
-    switch (load) {
+    switch (workload) {
       case GET -> {
         txn.get(key(caller, first));
         txn.get(key(caller, first + 1));

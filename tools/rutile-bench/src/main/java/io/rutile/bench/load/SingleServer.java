@@ -27,7 +27,7 @@ final class SingleServer implements Routes {
   }
 
   @Override
-  public Destination of(byte[] key) {
+  public Destination lookup(byte[] key) {
     return destination;
   }
 
@@ -37,12 +37,12 @@ final class SingleServer implements Routes {
   }
 
   @Override
-  public CompletableFuture<?> onRegionError(Destination refused, Error error) {
+  public CompletableFuture<?> onRegionError(Destination ignored, Error error) {
     return completedFuture(destination);
   }
 
   @Override
-  public void onUnreachable(Destination unreachable) {
+  public void onUnreachable(Destination ignored) {
     // There is no other server to try.
   }
 }

@@ -41,21 +41,21 @@ final class StoreCpuTime implements DoubleSupplier {
     }
     double seconds = 0;
     for (Store store : stores) {
-      seconds += secondsOf(store.getStatusAddress());
+      seconds += cpuSeconds(store.getStatusAddress());
     }
     return seconds;
   }
 
-  private double secondsOf(String address) {
+  private double cpuSeconds(String address) {
     try {
       HttpRequest request =
           HttpRequest.newBuilder(HostPort.httpUri("http://" + address + "/metrics"))
               .timeout(TIMEOUT)
               .build();
-      String page = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
-      Double started = value(page, START_METRIC);
-      boolean restarted = !started.equals(startTimes.computeIfAbsent(address, first -> started));
-      return restarted ? Double.NaN : value(page, METRIC);
+      String metrics = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+      Double startTime = value(metrics, START_METRIC);
+      boolean restarted = !startTime.equals(startTimes.computeIfAbsent(address, k -> startTime));
+      return restarted ? Double.NaN : value(metrics, METRIC);
     } catch (IOException | IllegalArgumentException e) {
       return Double.NaN;
     } catch (InterruptedException e) {
@@ -64,8 +64,8 @@ final class StoreCpuTime implements DoubleSupplier {
     }
   }
 
-  private static double value(String page, String metric) {
-    return page.lines()
+  private static double value(String metrics, String metric) {
+    return metrics.lines()
         .filter(line -> line.startsWith(metric))
         .mapToDouble(line -> Double.parseDouble(line.substring(metric.length())))
         .findFirst()

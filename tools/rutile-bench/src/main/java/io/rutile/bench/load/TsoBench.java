@@ -3,7 +3,7 @@ package io.rutile.bench.load;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.bench.error.BenchException;
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
@@ -64,14 +64,14 @@ final class TsoBench implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "3",
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "10",
       description = "Duration of a measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds;
@@ -82,45 +82,45 @@ final class TsoBench implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     Measurement calls = new Measurement("calls");
-    LongAdder backward = new LongAdder();
+    LongAdder nonMonotonic = new LongAdder();
     AtomicBoolean stop = new AtomicBoolean();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         PdClient client = GrpcPdClient.connect(channels, pd, Clock.system(), PD_TIMEOUT)) {
-      List<Thread> loops = new ArrayList<>();
+      List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < callers; i++) {
-        loops.add(Thread.startVirtualThread(() -> loop(client, calls, backward, stop)));
+        threads.add(Thread.startVirtualThread(() -> loop(client, calls, nonMonotonic, stop)));
       }
-      CountDownLatch never = new CountDownLatch(1);
-      never.await(warmupSeconds, TimeUnit.SECONDS);
+      CountDownLatch sleepLatch = new CountDownLatch(1);
+      sleepLatch.await(warmupSeconds, TimeUnit.SECONDS);
       calls.start();
-      never.await(durationSeconds, TimeUnit.SECONDS);
+      sleepLatch.await(durationSeconds, TimeUnit.SECONDS);
       calls.stop();
       stop.set(true);
-      for (Thread loop : loops) {
+      for (Thread loop : threads) {
         loop.join();
       }
     }
-    if (backward.sum() > 0) {
+    if (nonMonotonic.sum() > 0) {
       throw new BenchException(
-          ErrorCategory.BUG, backward.sum() + " timestamps were not greater than an earlier one");
+          ErrorCategory.BUG, nonMonotonic.sum() + " timestamps were not greater than an earlier one");
     }
     print(calls);
     return 0;
   }
 
-  private void loop(PdClient client, Measurement calls, LongAdder backward, AtomicBoolean stop) {
+  private void loop(PdClient client, Measurement calls, LongAdder nonMonotonic, AtomicBoolean stop) {
     long last = 0;
     while (!stop.get()) {
       long start = System.nanoTime();
       try {
         TsoRange range = client.tsoBatch(count).join();
-        calls.done(System.nanoTime() - start);
+        calls.recordSuccess(System.nanoTime() - start);
         if (range.first() <= last) {
-          backward.increment();
+          nonMonotonic.increment();
         }
         last = range.first() + count - 1;
       } catch (CompletionException e) {
-        calls.failed();
+        calls.recordError();
       }
     }
   }
@@ -144,7 +144,7 @@ final class TsoBench implements Callable<Integer> {
           count,
           durationSeconds,
           perSecond);
-      out.println(Measurement.tableHead());
+      out.println(Measurement.tableHeader());
       out.println(calls.toRow());
     }
     out.flush();

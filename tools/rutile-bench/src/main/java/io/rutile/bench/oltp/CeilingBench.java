@@ -2,7 +2,7 @@ package io.rutile.bench.oltp;
 
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.bench.error.BenchException;
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.rpc.channel.ChannelOptions;
 import java.io.IOException;
@@ -74,13 +74,13 @@ public final class CeilingBench implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds = 360;
 
   @Option(
       names = "--duration",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       description = "Duration of the measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds = 30;
 
@@ -106,7 +106,7 @@ public final class CeilingBench implements Callable<Integer> {
             + cores
             + " -XX:CICompilerCount=2 -XX:ParallelGCThreads="
             + Runtime.getRuntime().availableProcessors();
-    try (Scratch scratch = new Scratch("rutile-ceiling")) {
+    try (Workspace scratch = new Workspace("rutile-ceiling")) {
       LocalCluster cluster =
           scratch.startCluster(
               distribution, port, STORES, new LocalCluster.StoreOptions(flags, LONG_TIMEOUTS));
@@ -124,21 +124,21 @@ public final class CeilingBench implements Callable<Integer> {
 
   private void run(LocalCluster cluster) {
     try (Database database = new Database(cluster.pdAddress(), ChannelOptions.DEFAULT, null);
-        ExecutorService watchers = Executors.newVirtualThreadPerTaskExecutor()) {
+        ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       new Sessions(database, 8, ROWS, 1).createTables();
       Sessions sessions = new Sessions(database, threads, ROWS, 2);
       sessions.split(regions);
-      sessions.run(Load.WRITE_ONLY, TimeUnit.SECONDS.toNanos(warmupSeconds), 0);
+      sessions.run(SysbenchWorkload.WRITE_ONLY, TimeUnit.SECONDS.toNanos(warmupSeconds), 0);
       CompletableFuture<Long> transactions = new CompletableFuture<>();
       List<CompletableFuture<SerialWork>> stores =
           IntStream.range(0, STORES)
               .mapToObj(store ->
                   CompletableFuture.supplyAsync(
-                      () -> watch(cluster, store, transactions), watchers))
+                      () -> profileStore(cluster, store, transactions), executor))
               .toList();
       transactions.completeAsync(
-          () -> sessions.run(Load.WRITE_ONLY, TimeUnit.SECONDS.toNanos(durationSeconds), 0),
-          watchers);
+          () -> sessions.run(SysbenchWorkload.WRITE_ONLY, TimeUnit.SECONDS.toNanos(durationSeconds), 0),
+          executor);
       PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
       stores.stream()
           .map(Futures::await)
@@ -150,21 +150,21 @@ public final class CeilingBench implements Callable<Integer> {
     }
   }
 
-  private SerialWork watch(LocalCluster cluster, int store, CompletableFuture<?> load) {
+  private SerialWork profileStore(LocalCluster cluster, int store, CompletableFuture<?> load) {
     long pid = cluster.storePids().get(store);
-    URI page =
+    URI profileUri =
         URI.create(
             "http://"
                 + cluster.statusAddress(store)
                 + "/debug/pprof/profile?format=collapsed&frequency=250&seconds="
                 + durationSeconds);
     try {
-      Map<String, ThreadUse> before = ThreadUse.of(pid);
-      try (InputStream profile = page.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+      Map<String, ThreadUsage> before = ThreadUsage.of(pid);
+      try (InputStream profile = profileUri.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
         List<String> stacks =
             new String(profile.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
         Futures.await(load);
-        return SerialWork.between(before, ThreadUse.of(pid), stacks);
+        return SerialWork.between(before, ThreadUsage.of(pid), stacks);
       }
     } catch (IOException e) {
       throw new BenchException(ErrorCategory.CALLER, "failed to profile a store: " + e);

@@ -1,7 +1,7 @@
 package io.rutile.bench.oltp;
 
 import io.rutile.base.text.Texts;
-import io.rutile.bench.oltp.Contender.Round;
+import io.rutile.bench.oltp.ClusterUnderTest.Round;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
@@ -32,7 +32,7 @@ final class Comparison {
    * Formats one cluster's row. Each round's CPU time is compared with the baseline's in the same
    * round.
    */
-  static String row(Load load, String name, List<Round> rounds, List<Round> baseline) {
+  static String row(SysbenchWorkload load, String name, List<Round> rounds, List<Round> baseline) {
     double[] ratios =
         IntStream.range(0, rounds.size())
             .mapToDouble(i ->

@@ -19,8 +19,8 @@ record Cost(
     double systemCalls,
     double allocatedBytes,
     double writtenBytes) {
-  private static final double NONE = Double.NaN;
-  private static final Cost UNKNOWN = new Cost(NONE, NONE, NONE, NONE, NONE, NONE);
+  private static final double NOT_AVAILABLE = Double.NaN;
+  private static final Cost UNKNOWN = new Cost(NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE);
 
   /**
    * Reads the current totals of the processes. CPU time and context switches are summed over the
@@ -35,9 +35,9 @@ record Cost(
       for (long pid : pids) {
         Path process = Path.of("/proc", Long.toString(pid));
         List<String> io = Files.readAllLines(process.resolve("io"));
-        calls += field(io, "syscr:") + field(io, "syscw:");
-        written += field(io, "write_bytes:");
-        for (ThreadUse thread : ThreadUse.of(pid).values()) {
+        calls += parseField(io, "syscr:") + parseField(io, "syscw:");
+        written += parseField(io, "write_bytes:");
+        for (ThreadUsage thread : ThreadUsage.of(pid).values()) {
           micros[thread.isJit() ? 1 : 0] += thread.cpuMicros();
           switches += thread.isJit() ? 0 : thread.contextSwitches();
         }
@@ -47,16 +47,16 @@ record Cost(
     }
     return pids.isEmpty()
         ? UNKNOWN
-        : new Cost(micros[0], micros[1], switches, calls, NONE, written);
+        : new Cost(micros[0], micros[1], switches, calls, NOT_AVAILABLE, written);
   }
 
   /** Returns the number on the line that starts with {@code name}. */
-  static double field(List<String> lines, String name) {
+  static double parseField(List<String> lines, String name) {
     return lines.stream()
         .filter(line -> line.startsWith(name))
         .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
         .findFirst()
-        .orElse(NONE);
+        .orElse(NOT_AVAILABLE);
   }
 
   Cost withAllocatedBytes(double bytes) {

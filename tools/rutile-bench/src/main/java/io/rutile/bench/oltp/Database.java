@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 final class Database implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static final int SPLIT_KEYS_MAX = 100;
-  private static final Context STATEMENT =
+  private static final int MAX_SPLIT_KEYS = 100;
+  private static final Context STATEMENT_CONTEXT =
       Context.newBuilder()
           .setRecordTimeStat(true)
           .setRecordScanStat(true)
@@ -51,21 +51,21 @@ final class Database implements AutoCloseable {
               ResourceControlContext.newBuilder().setResourceGroupName("default"))
           .build();
 
-  private record Sent(Route route, List<ByteString> keys, CompletableFuture<Response> response) {}
+  private record PendingRequest(Route route, List<ByteString> keys, CompletableFuture<Response> response) {}
 
   private final ChannelPool channels;
   private final Map<Long, StoreConnection> connections = new ConcurrentHashMap<>();
   private final PdClient pd;
   private final Cluster cluster;
   private final Router router;
-  private final @Nullable String echo;
+  private final @Nullable String echoAddress;
 
   /**
-   * @param echo the address of an {@link EchoStore} that stands in for all stores, or null
+   * @param echoAddress the address of an {@link EchoStore} that stands in for all stores, or null
    */
-  Database(String pdAddress, ChannelOptions options, @Nullable String echo) {
+  Database(String pdAddress, ChannelOptions options, @Nullable String echoAddress) {
     this.channels = new ChannelPool(options);
-    this.echo = echo;
+    this.echoAddress = echoAddress;
     try {
       pd = GrpcPdClient.connect(channels, List.of(pdAddress), Clock.system(), TIMEOUT);
     } catch (RuntimeException e) {
@@ -81,7 +81,7 @@ final class Database implements AutoCloseable {
   }
 
   List<Store> stores() {
-    return echo != null ? List.of() : PdClient.await(pd.getAllStores(true));
+    return echoAddress != null ? List.of() : PdClient.await(pd.getAllStores(true));
   }
 
   /**
@@ -93,9 +93,9 @@ final class Database implements AutoCloseable {
   List<Response> send(
       List<ByteString> keys, BiFunction<Context, List<ByteString>, Request.Builder> request) {
     Backoff backoff = router.backoff(TIMEOUT);
-    Queue<Sent> pending = new ArrayDeque<>(sendByRegion(keys, request, backoff));
+    Queue<PendingRequest> pending = new ArrayDeque<>(sendByRegion(keys, request, backoff));
     List<Response> responses = new ArrayList<>();
-    for (Sent sent; (sent = pending.poll()) != null; ) {
+    for (PendingRequest sent; (sent = pending.poll()) != null; ) {
       Response response = Futures.await(sent.response());
       Error error = regionError(response);
       if (error.equals(Error.getDefaultInstance())) {
@@ -108,11 +108,11 @@ final class Database implements AutoCloseable {
     return responses;
   }
 
-  private List<Sent> sendByRegion(
+  private List<PendingRequest> sendByRegion(
       List<ByteString> keys,
       BiFunction<Context, List<ByteString>, Request.Builder> request,
       Backoff backoff) {
-    List<Sent> sent = new ArrayList<>();
+    List<PendingRequest> sent = new ArrayList<>();
     for (int from = 0, to; from < keys.size(); from = to) {
       Route route = Futures.await(router.regions().locate(keys.get(from).toByteArray(), backoff));
       to = from + 1;
@@ -120,13 +120,13 @@ final class Database implements AutoCloseable {
         to++;
       }
       List<ByteString> group = keys.subList(from, to);
-      Context context = STATEMENT.toBuilder().mergeFrom(route.context()).build();
+      Context context = STATEMENT_CONTEXT.toBuilder().mergeFrom(route.context()).build();
       CompletableFuture<Response> response =
           connections
               .computeIfAbsent(
                   route.leader().getStoreId(), _ -> new StoreConnection(channels, address(route)))
               .send(request.apply(context, group).build());
-      sent.add(new Sent(route, group, response.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)));
+      sent.add(new PendingRequest(route, group, response.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)));
     }
     return sent;
   }
@@ -138,7 +138,7 @@ final class Database implements AutoCloseable {
    */
   void split(List<ByteString> keys) {
     for (int done = 0; done < keys.size(); ) {
-      done += splitFirstRegion(keys.subList(done, Math.min(done + SPLIT_KEYS_MAX, keys.size())));
+      done += splitFirstRegion(keys.subList(done, Math.min(done + MAX_SPLIT_KEYS, keys.size())));
     }
   }
 
@@ -152,7 +152,7 @@ final class Database implements AutoCloseable {
       if (keys.getFirst().equals(ByteString.copyFrom(route.start()))) {
         return 1;
       }
-      List<ByteString> inside =
+      List<ByteString> keysInRegion =
           keys.stream().takeWhile(key -> route.contains(key.toByteArray())).toList();
       SplitRegionResponse response;
       try {
@@ -162,23 +162,23 @@ final class Database implements AutoCloseable {
                 .splitRegion(
                     SplitRegionRequest.newBuilder()
                         .setContext(route.context())
-                        .addAllSplitKeys(inside)
+                        .addAllSplitKeys(keysInRegion)
                         .build());
-      } catch (StatusRuntimeException starting) {
-        Futures.await(backoff.pause(address(route) + ": " + starting.getStatus().getDescription()));
+      } catch (StatusRuntimeException e) {
+        Futures.await(backoff.pause(address(route) + ": " + e.getStatus().getDescription()));
         continue;
       }
       if (!response.hasRegionError()) {
         router.regions().invalidate(route);
-        return inside.size();
+        return keysInRegion.size();
       }
       Futures.await(router.onRegionError(route, response.getRegionError(), backoff));
     }
   }
 
   private String address(Route route) {
-    return echo != null
-        ? echo
+    return echoAddress != null
+        ? echoAddress
         : Futures.await(router.regions().address(route.leader().getStoreId()));
   }
 

@@ -46,7 +46,7 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
   private final ByteString value = row.encode();
   private final ByteString rows =
       ByteString.copyFrom(new byte[RangeQuery.ROWS * (row.c().size() + Long.BYTES)]);
-  private final Set<ByteString> sums =
+  private final Set<ByteString> sumPlans =
       Table.ALL.stream().map(RangeQuery.SUM::plan).collect(Collectors.toSet());
 
   private EchoStore() {}
@@ -114,22 +114,22 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
     return new StreamObserver<>() {
       @Override
       public void onNext(BatchCommandsRequest batch) {
-        BatchCommandsResponse.Builder now = BatchCommandsResponse.newBuilder();
-        BatchCommandsResponse.Builder synced = BatchCommandsResponse.newBuilder();
+        BatchCommandsResponse.Builder immediate = BatchCommandsResponse.newBuilder();
+        BatchCommandsResponse.Builder afterSync = BatchCommandsResponse.newBuilder();
         ByteString logged = ByteString.EMPTY;
         for (int i = 0; i < batch.getRequestsCount(); i++) {
           Request request = batch.getRequests(i);
           boolean isWrite = request.hasPrewrite() || request.hasCommit();
-          (isWrite ? synced : now)
+          (isWrite ? afterSync : immediate)
               .addRequestIds(batch.getRequestIds(i))
-              .addResponses(answer(request));
+              .addResponses(responseFor(request));
           logged = isWrite ? logged.concat(request.toByteString()) : logged;
         }
-        if (now.getResponsesCount() > 0) {
-          send(now.build());
+        if (immediate.getResponsesCount() > 0) {
+          send(immediate.build());
         }
         if (!logged.isEmpty()) {
-          writes.add(new Write(logged.toByteArray(), () -> send(synced.build())));
+          writes.add(new Write(logged.toByteArray(), () -> send(afterSync.build())));
         }
       }
 
@@ -147,7 +147,7 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
     };
   }
 
-  private Response.Builder answer(Request request) {
+  private Response.Builder responseFor(Request request) {
     Response.Builder response = Response.newBuilder();
     switch (request.getCmdCase()) {
       case GET -> response.getGetBuilder().setValue(value);
@@ -155,7 +155,7 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
           response
               .getCoprocessorBuilder()
               .setData(
-                  sums.contains(request.getCoprocessor().getData())
+                  sumPlans.contains(request.getCoprocessor().getData())
                       ? rows.substring(0, SUM_BYTES)
                       : rows);
       case PESSIMISTICLOCK ->

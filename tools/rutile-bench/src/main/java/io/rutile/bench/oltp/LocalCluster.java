@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A PD and its stores, started from a distribution as child processes on loopback. */
 final class LocalCluster implements AutoCloseable {
-  private static final long START_NANOS = TimeUnit.MINUTES.toNanos(3);
+  private static final long START_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final String STORE_CONFIG =
       """
@@ -89,14 +89,14 @@ final class LocalCluster implements AutoCloseable {
     if (!processes.isEmpty()) {
       builder
           .environment()
-          .merge("RUTILE_JAVA_OPTS", storeOptions.jvmFlags(), (own, added) -> added + " " + own);
+          .merge("RUTILE_JAVA_OPTS", storeOptions.jvmFlags(), (existing, added) -> added + " " + existing);
     }
     processes.add(builder.redirectOutput(log(processes.size()).toFile()).start());
   }
 
   void awaitStarted() throws IOException {
     Clock clock = Clock.system();
-    long deadline = clock.monotonicNanos() + START_NANOS;
+    long deadline = clock.monotonicNanos() + START_TIMEOUT_NANOS;
     for (int server = 0; server <= stores; server++) {
       while (!isListening(2 * server)) {
         long now = clock.monotonicNanos();

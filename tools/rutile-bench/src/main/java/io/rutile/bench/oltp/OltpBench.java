@@ -3,8 +3,8 @@ package io.rutile.bench.oltp;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.bench.error.BenchException;
-import io.rutile.bench.flags.Seconds;
-import io.rutile.bench.oltp.Contender.Round;
+import io.rutile.bench.flags.SecondsConverter;
+import io.rutile.bench.oltp.ClusterUnderTest.Round;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -52,7 +52,7 @@ public final class OltpBench implements Callable<Integer> {
   @Parameters(
       paramLabel = "LOAD",
       description = "Workloads to run: ${COMPLETION-CANDIDATES} (default: all).")
-  List<Load> loads = List.of(Load.values());
+  List<SysbenchWorkload> workloads = List.of(SysbenchWorkload.values());
 
   @Option(
       names = "--dist",
@@ -66,7 +66,7 @@ public final class OltpBench implements Callable<Integer> {
       names = "--pd",
       paramLabel = "NAME=ADDRESS",
       description = "Uses the running cluster that has this PD endpoint. Repeatable.")
-  Map<String, String> running = new LinkedHashMap<>();
+  Map<String, String> runningClusters = new LinkedHashMap<>();
 
   @Option(
       names = "--pid",
@@ -108,13 +108,13 @@ public final class OltpBench implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       description = "Warm-up time per workload, in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds = 30;
 
   @Option(
       names = "--duration",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       description = "Duration of a round in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds = 5;
 
@@ -134,51 +134,51 @@ public final class OltpBench implements Callable<Integer> {
               + " writes to a log. It uses the first cluster's PD.")
   boolean floor;
 
-  private ChannelOptions channels = ChannelOptions.DEFAULT;
+  private ChannelOptions channelOptions = ChannelOptions.DEFAULT;
   private @Nullable String firstPd;
 
-  private final List<Contender> contenders = new ArrayList<>();
+  private final List<ClusterUnderTest> clusters = new ArrayList<>();
 
   @Override
   public Integer call() throws IOException {
     validate();
     try (TlsIdentity tls = certificates == null ? null : certificates.load();
-        Scratch scratch = new Scratch("rutile-oltp")) {
-      channels = ChannelOptions.of(tls);
+        Workspace scratch = new Workspace("rutile-oltp")) {
+      channelOptions = ChannelOptions.of(tls);
       run(scratch);
     }
     return 0;
   }
 
   private List<Long> pidsOf(String name) {
-    String given = pids.get(name);
-    return given == null ? List.of() : Stream.of(given.split(",")).map(Long::valueOf).toList();
+    String pidList = pids.get(name);
+    return pidList == null ? List.of() : Stream.of(pidList.split(",")).map(Long::valueOf).toList();
   }
 
-  private void run(Scratch scratch) throws IOException {
+  private void run(Workspace scratch) throws IOException {
     try {
       startClusters(scratch);
-      running.forEach((name, pd) -> connect(name, pd, pidsOf(name)));
-      together(contender -> {
+      runningClusters.forEach((name, pd) -> connect(name, pd, pidsOf(name)));
+      runOnAllClusters(target -> {
         if (!noLoad) {
-          contender.sessions().createTables();
+          target.sessions().createTables();
         }
-        contender.sessions().split(regions);
-        return contender;
+        target.sessions().split(regions);
+        return target;
       });
       if (floor) {
         startFloor(scratch.startEchoStore());
       }
       print(Comparison.HEADER);
-      loads.forEach(this::compare);
+      workloads.forEach(this::compare);
     } finally {
-      contenders.forEach(contender -> contender.database().close());
+      clusters.forEach(target -> target.database().close());
     }
   }
 
   private void validate() {
-    require(!distributions.isEmpty() || !running.isEmpty(), "name a cluster with --dist or --pd");
-    require(running.keySet().containsAll(pids.keySet()), "--pid needs a --pd of the same name");
+    require(!distributions.isEmpty() || !runningClusters.isEmpty(), "name a cluster with --dist or --pd");
+    require(runningClusters.keySet().containsAll(pids.keySet()), "--pid needs a --pd of the same name");
     require(!noLoad || distributions.isEmpty(), "--no-load cannot be used with --dist");
     require(
         stores > 0 && rows > 0 && threads > 0 && durationSeconds > 0 && rounds > 0,
@@ -187,7 +187,7 @@ public final class OltpBench implements Callable<Integer> {
         rate >= 0 && warmupSeconds >= 0 && regions >= 0,
         "--rate, --warmup and --regions must not be negative");
     require(
-        pids.values().stream().allMatch(given -> given.matches("\\d{1,18}(,\\d{1,18})*")),
+        pids.values().stream().allMatch(pidList -> pidList.matches("\\d{1,18}(,\\d{1,18})*")),
         "--pid takes process IDs, separated by commas");
     require(
         certificates == null || (distributions.isEmpty() && !floor),
@@ -206,14 +206,14 @@ public final class OltpBench implements Callable<Integer> {
     }
   }
 
-  private void startClusters(Scratch scratch) throws IOException {
+  private void startClusters(Workspace scratch) throws IOException {
     List<LocalCluster> started = new ArrayList<>();
     for (Path home : distributions.values()) {
       int firstPort = port + started.size() * LocalCluster.portsFor(stores);
       started.add(scratch.startCluster(home, firstPort, stores, LocalCluster.StoreOptions.NONE));
     }
     for (String name : distributions.keySet()) {
-      LocalCluster cluster = started.get(contenders.size());
+      LocalCluster cluster = started.get(clusters.size());
       cluster.awaitStarted();
       connect(name, cluster.pdAddress(), cluster.storePids());
     }
@@ -225,53 +225,53 @@ public final class OltpBench implements Callable<Integer> {
       throw new BenchException(ErrorCategory.BUG, "failed to start the echo server for --floor");
     }
     Database database =
-        new Database(Objects.requireNonNull(firstPd), channels, "127.0.0.1:" + echoPort);
+        new Database(Objects.requireNonNull(firstPd), channelOptions, "127.0.0.1:" + echoPort);
     add("floor", database, List.of(echo.pid()));
   }
 
   private void connect(String name, String pd, List<Long> storePids) {
     firstPd = Objects.requireNonNullElse(firstPd, pd);
-    add(name, new Database(pd, channels, null), storePids);
+    add(name, new Database(pd, channelOptions, null), storePids);
   }
 
   private void add(String name, Database database, List<Long> storePids) {
     Sessions sessions = new Sessions(database, threads, rows, seed);
-    contenders.add(new Contender(name, database, sessions, storePids));
+    clusters.add(new ClusterUnderTest(name, database, sessions, storePids));
   }
 
-  private void compare(Load load) {
-    together(each -> each.sessions().run(load, TimeUnit.SECONDS.toNanos(warmupSeconds), rate));
+  private void compare(SysbenchWorkload workload) {
+    runOnAllClusters(target -> target.sessions().run(workload, TimeUnit.SECONDS.toNanos(warmupSeconds), rate));
     List<List<Round>> results = new ArrayList<>();
     for (int round = 0; round < rounds; round++) {
       results.add(
-          together(each -> each.measure(load, TimeUnit.SECONDS.toNanos(durationSeconds), rate)));
+          runOnAllClusters(target -> target.measure(workload, TimeUnit.SECONDS.toNanos(durationSeconds), rate)));
     }
-    for (int i = 0; i < contenders.size(); i++) {
-      print(Comparison.row(load, contenders.get(i).name(), column(results, i), column(results, 0)));
+    for (int i = 0; i < clusters.size(); i++) {
+      print(Comparison.row(workload, clusters.get(i).name(), roundsOfCluster(results, i), roundsOfCluster(results, 0)));
     }
   }
 
-  private static List<Round> column(List<List<Round>> results, int contender) {
-    return results.stream().map(round -> round.get(contender)).toList();
+  private static List<Round> roundsOfCluster(List<List<Round>> results, int target) {
+    return results.stream().map(round -> round.get(target)).toList();
   }
 
-  private <T> List<T> together(Function<Contender, T> work) {
+  private <T> List<T> runOnAllClusters(Function<ClusterUnderTest, T> work) {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<CompletableFuture<T>> results =
-          contenders.stream()
-              .map(each -> CompletableFuture.supplyAsync(() -> apply(work, each), executor))
+          clusters.stream()
+              .map(target -> CompletableFuture.supplyAsync(() -> runOnCluster(work, target), executor))
               .toList();
       return results.stream().map(Futures::await).toList();
     }
   }
 
   /** Adds the cluster name to a failure, because Rutile's error messages look like TiKV's. */
-  private static <T> T apply(Function<Contender, T> work, Contender contender) {
+  private static <T> T runOnCluster(Function<ClusterUnderTest, T> work, ClusterUnderTest target) {
     try {
-      return work.apply(contender);
+      return work.apply(target);
     } catch (RutileException e) {
       throw new BenchException(
-          e.category(), "cluster " + contender.name() + ": " + e.getMessage(), e);
+          e.category(), "cluster " + target.name() + ": " + e.getMessage(), e);
     }
   }
 

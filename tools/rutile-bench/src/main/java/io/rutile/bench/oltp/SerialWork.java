@@ -27,10 +27,10 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
           "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),
           "lock: lock waits", Pattern.compile("LockManager[.$]"),
           "lock: dead ranges",
-              Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|forget|learn)"));
+              Pattern.compile("DeadRangeIndex.(nextWriteNumber|endWrite|truncateRangeAt|invalidate|onReport)"));
 
   /** Pools whose threads can run any task, so that the busiest one is not a bottleneck. */
-  private static final Pattern UNPINNED =
+  private static final Pattern SHARED_POOLS =
       Pattern.compile("GC Thread|G1 |rocksdb|read-|query-|scheduler-|ForkJoin");
 
   /**
@@ -39,16 +39,16 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
    * @param profile the collapsed stacks of the same interval
    */
   static SerialWork between(
-      Map<String, ThreadUse> before, Map<String, ThreadUse> after, List<String> profile) {
+      Map<String, ThreadUsage> before, Map<String, ThreadUsage> after, List<String> profile) {
     Map<String, Double> micros = new HashMap<>();
     double total = 0;
-    for (Map.Entry<String, ThreadUse> entry : after.entrySet()) {
-      ThreadUse thread = entry.getValue();
-      ThreadUse earlier = before.get(entry.getKey());
+    for (Map.Entry<String, ThreadUsage> entry : after.entrySet()) {
+      ThreadUsage thread = entry.getValue();
+      ThreadUsage previous = before.get(entry.getKey());
       double used =
-          thread.isJit() ? 0 : thread.cpuMicros() - (earlier == null ? 0 : earlier.cpuMicros());
+          thread.isJit() ? 0 : thread.cpuMicros() - (previous == null ? 0 : previous.cpuMicros());
       total += used;
-      if (!UNPINNED.matcher(thread.name()).lookingAt()) {
+      if (!SHARED_POOLS.matcher(thread.name()).lookingAt()) {
         micros.merge("thread: " + thread.name().replaceAll("[-\\d]+$", ""), used, Math::max);
       }
     }
@@ -58,9 +58,9 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
     return new SerialWork(total, micros);
   }
 
-  private static long samples(List<String> profile, Predicate<String> counted) {
+  private static long samples(List<String> profile, Predicate<String> filter) {
     return profile.stream()
-        .filter(counted)
+        .filter(filter)
         .mapToLong(line -> Long.parseLong(line.substring(line.lastIndexOf(' ') + 1)))
         .sum();
   }
@@ -79,9 +79,9 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
     List<String> lines = new ArrayList<>();
     lines.add(row("all threads", totalMicros, transactions));
     micros.entrySet().stream()
-        .filter(part -> part.getValue() >= totalMicros / 200)
+        .filter(entry -> entry.getValue() >= totalMicros / 200)
         .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
-        .forEach(part -> lines.add(row(part.getKey(), part.getValue(), transactions)));
+        .forEach(entry -> lines.add(row(entry.getKey(), entry.getValue(), transactions)));
     lines.add(
         String.format(
             Locale.ROOT,

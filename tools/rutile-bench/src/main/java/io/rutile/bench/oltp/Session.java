@@ -28,12 +28,12 @@ final class Session {
     this.background = background;
   }
 
-  /** Inserts the rows of one shard, with each table divided into {@code shares} equal shards. */
-  void insertRows(int share, int shares) {
+  /** Inserts the rows of one shard, with each table divided into {@code shardCount} equal shards. */
+  void insertRows(int shard, int shardCount) {
     for (Table table : Table.ALL) {
-      for (int first = 1 + share * ROWS_PER_INSERT;
+      for (int first = 1 + shard * ROWS_PER_INSERT;
           first <= rows;
-          first += shares * ROWS_PER_INSERT) {
+          first += shardCount * ROWS_PER_INSERT) {
         Transaction transaction = begin();
         for (int id = first; id < first + ROWS_PER_INSERT && id <= rows; id++) {
           Row row = Row.random(random, rows);
@@ -50,10 +50,10 @@ final class Session {
   }
 
   /** Runs one transaction, and returns false if it was aborted. */
-  boolean run(Load load) {
+  boolean run(SysbenchWorkload load) {
     try {
       switch (load) {
-        case POINT_SELECT -> new Transaction(database, NEWEST_TS).get(table().rowKey(id()));
+        case POINT_SELECT -> new Transaction(database, NEWEST_TS).get(randomTable().rowKey(randomId()));
         case READ_ONLY -> read(begin());
         case READ_WRITE -> write(read(begin()));
         case WRITE_ONLY -> write(begin());
@@ -66,13 +66,13 @@ final class Session {
   }
 
   private Transaction read(Transaction transaction) {
-    Table selected = table();
+    Table selected = randomTable();
     for (int i = 0; i < POINT_SELECTS; i++) {
-      transaction.get(selected.rowKey(id()));
+      transaction.get(selected.rowKey(randomId()));
     }
     for (RangeQuery query : RangeQuery.values()) {
-      Table table = table();
-      int first = id();
+      Table table = randomTable();
+      int first = randomId();
       transaction.query(
           query.plan(table),
           IntStream.range(first, first + RangeQuery.ROWS).mapToObj(table::rowKey).toList());
@@ -81,16 +81,16 @@ final class Session {
   }
 
   private void write(Transaction transaction) throws Aborted {
-    Table table = table();
-    int id = id();
+    Table table = randomTable();
+    int id = randomId();
     Row old = Row.decode(transaction.getForUpdate(table.rowKey(id)));
     replace(transaction, table, id, old, old.withNextK());
 
-    ByteString key = table().rowKey(id());
+    ByteString key = randomTable().rowKey(randomId());
     updateC(transaction, key, transaction.getForUpdate(key));
 
-    table = table();
-    id = id();
+    table = randomTable();
+    id = randomId();
     old = Row.decode(transaction.getForUpdate(table.rowKey(id)));
     replace(transaction, table, id, old, Row.random(random, rows));
     transaction.commit(background);
@@ -116,7 +116,7 @@ final class Session {
       Transaction optimistic = begin();
       updateC(optimistic, key, optimistic.get(key));
       optimistic.commit(background);
-    } catch (Aborted conflict) {
+    } catch (Aborted e) {
       Transaction pessimistic = begin();
       updateC(pessimistic, key, pessimistic.getForUpdate(key));
       pessimistic.commit(background);
@@ -127,11 +127,11 @@ final class Session {
     return new Transaction(database, database.timestamp());
   }
 
-  private Table table() {
+  private Table randomTable() {
     return Table.ALL.get(random.nextInt(Table.ALL.size()));
   }
 
-  private int id() {
+  private int randomId() {
     return random.nextInt(rows) + 1;
   }
 }

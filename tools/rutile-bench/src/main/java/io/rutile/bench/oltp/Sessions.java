@@ -32,7 +32,7 @@ final class Sessions {
 
   void createTables() {
     database.split(Table.ALL.stream().map(Table::prefix).toList());
-    inEach((session, number) -> session.insertRows(number, count));
+    runInEachSession((session, sessionIndex) -> session.insertRows(sessionIndex, count));
   }
 
   /** Splits the tables' rows and indexes evenly into about this many regions. */
@@ -54,13 +54,13 @@ final class Sessions {
    *
    * @param rate transactions per second, or 0 for no limit
    */
-  long run(Load load, long nanos, int rate) {
+  long run(SysbenchWorkload load, long nanos, int rate) {
     Clock clock = Clock.system();
     long start = clock.monotonicNanos();
     long intervalNanos = rate == 0 ? 0 : TimeUnit.SECONDS.toNanos(1) / rate;
     AtomicLong nextDue = new AtomicLong(start);
     AtomicLong committed = new AtomicLong();
-    inEach((session, _) -> {
+    runInEachSession((session, _) -> {
       while (failure.get() == null) {
         long due = nextDue.getAndAdd(intervalNanos);
         if (Math.max(due, clock.monotonicNanos()) - start >= nanos || !clock.awaitMonotonic(due)) {
@@ -78,14 +78,14 @@ final class Sessions {
    * Runs {@code work} in every session, and returns when all sessions and their background commits
    * have ended.
    */
-  private void inEach(ObjIntConsumer<Session> work) {
+  private void runInEachSession(ObjIntConsumer<Session> work) {
     try (ExecutorService commits = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService sessions = Executors.newVirtualThreadPerTaskExecutor()) {
       Executor background = task -> commits.execute(() -> recordFailure(task));
       for (int i = 0; i < count; i++) {
-        int number = i;
+        int sessionIndex = i;
         Session session = new Session(database, rows, seeds.split(), background);
-        sessions.execute(() -> recordFailure(() -> work.accept(session, number)));
+        sessions.execute(() -> recordFailure(() -> work.accept(session, sessionIndex)));
       }
     }
     RuntimeException first = failure.get();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreConnection implements StreamObserver<BatchCommandsResponse>, AutoCloseable {
   private static final int CONNECTIONS = 4;
-  private static final int BATCH_MAX = 128;
+  private static final int MAX_BATCH = 128;
 
   private record Call(Request request, CompletableFuture<Response> response) {}
 
@@ -52,7 +52,7 @@ final class StoreConnection implements StreamObserver<BatchCommandsResponse>, Au
     try {
       for (long batches = 0; ; batches++) {
         calls.add(queue.take());
-        queue.drainTo(calls, BATCH_MAX - 1);
+        queue.drainTo(calls, MAX_BATCH - 1);
         BatchCommandsRequest.Builder batch = BatchCommandsRequest.newBuilder();
         for (Call call : calls) {
           inFlight.put(++id, call.response());
@@ -65,7 +65,7 @@ final class StoreConnection implements StreamObserver<BatchCommandsResponse>, Au
           onError(cause);
         }
       }
-    } catch (InterruptedException closed) {
+    } catch (InterruptedException e) {
       streams.forEach(StreamObserver::onCompleted);
     }
   }

@@ -46,7 +46,7 @@ final class Transaction {
     }
   }
 
-  private static final int DAG = 103;
+  private static final int REQ_TYPE_DAG = 103;
   private static final int FIRST_PAGE_ROWS = 128;
   private static final long LOCK_TTL_MILLIS = 20_000;
   private static final long LOCK_WAIT_MILLIS = 1000;
@@ -55,8 +55,8 @@ final class Transaction {
   private final Database database;
   private final long startTs;
   private final long deadlineNanos = Clock.system().monotonicNanos() + Database.TIMEOUT.toNanos();
-  private final NavigableMap<ByteString, Mutation> writes = byKey();
-  private final NavigableMap<ByteString, ByteString> lockedValues = byKey();
+  private final NavigableMap<ByteString, Mutation> writes = newKeyMap();
+  private final NavigableMap<ByteString, ByteString> lockedValues = newKeyMap();
   private @Nullable ByteString primary;
   private long forUpdateTs;
 
@@ -65,7 +65,7 @@ final class Transaction {
     this.startTs = startTs;
   }
 
-  private static <V> NavigableMap<ByteString, V> byKey() {
+  private static <V> NavigableMap<ByteString, V> newKeyMap() {
     return new TreeMap<>(ByteString.unsignedLexicographicalComparator());
   }
 
@@ -75,7 +75,7 @@ final class Transaction {
     while (true) {
       GetResponse response =
           database
-              .send(List.of(key), (to, _) -> Request.newBuilder().setGet(get.setContext(to)))
+              .send(List.of(key), (ctx, _) -> Request.newBuilder().setGet(get.setContext(ctx)))
               .getFirst()
               .getGet();
       if (!response.getValue().isEmpty()) {
@@ -89,9 +89,9 @@ final class Transaction {
   void query(ByteString plan, List<ByteString> keys) {
     for (boolean locked = true; locked; ) {
       locked = false;
-      for (Response part : database.send(keys, (to, rows) -> query(plan, to, rows))) {
-        if (part.getCoprocessor().getData().isEmpty()) {
-          backOff(part.getCoprocessor().hasLocked(), part);
+      for (Response regionResponse : database.send(keys, (ctx, rows) -> query(plan, ctx, rows))) {
+        if (regionResponse.getCoprocessor().getData().isEmpty()) {
+          backOff(regionResponse.getCoprocessor().hasLocked(), regionResponse);
           locked = true;
         }
       }
@@ -104,7 +104,7 @@ final class Transaction {
     request
         .getCoprocessorBuilder()
         .setContext(context)
-        .setTp(DAG)
+        .setTp(REQ_TYPE_DAG)
         .setStartTs(startTs)
         .setData(plan)
         .setIsCacheEnabled(true)
@@ -122,7 +122,7 @@ final class Transaction {
     while (true) {
       forUpdateTs = database.timestamp();
       PessimisticLockResponse response =
-          database.send(List.of(key), (to, _) -> lock(to, key)).getFirst().getPessimisticLock();
+          database.send(List.of(key), (ctx, _) -> lock(ctx, key)).getFirst().getPessimisticLock();
       if (response.getErrorsCount() == 0) {
         PessimisticLockKeyResult result = response.getResults(0);
         if (result.getLockedWithConflictTs() != 0) {
@@ -185,8 +185,8 @@ final class Transaction {
    * first assertion.
    */
   private void write(Mutation.Builder mutation, Assertion assertion) {
-    Mutation earlier = writes.get(mutation.getKey());
-    mutation.setAssertion(earlier == null ? assertion : earlier.getAssertion());
+    Mutation previous = writes.get(mutation.getKey());
+    mutation.setAssertion(previous == null ? assertion : previous.getAssertion());
     writes.put(mutation.getKey(), mutation.build());
   }
 
@@ -203,12 +203,12 @@ final class Transaction {
     boolean fellBack = false;
     for (boolean locked = true; locked; ) {
       locked = false;
-      List<Response> parts = database.send(keys, (to, group) -> prewrite(to, group, minCommitTs));
-      if (parts.stream().anyMatch(Transaction::reportsLostLock)) {
+      List<Response> responses = database.send(keys, (ctx, group) -> prewrite(ctx, group, minCommitTs));
+      if (responses.stream().anyMatch(Transaction::reportsLostLock)) {
         throw rollBack(keys);
       }
-      for (Response part : parts) {
-        PrewriteResponse response = part.getPrewrite();
+      for (Response regionResponse : responses) {
+        PrewriteResponse response = regionResponse.getPrewrite();
         if (response.getOnePcCommitTs() != 0) {
           return;
         }
@@ -227,20 +227,20 @@ final class Transaction {
         }
       }
     }
-    long decidedTs = fellBack ? database.timestamp() : commitTs;
+    long finalCommitTs = fellBack ? database.timestamp() : commitTs;
     if (fellBack) {
       // In 2PC, the primary key's commit decides.
-      commit(List.of(primaryKey()), decidedTs);
+      commit(List.of(primaryKey()), finalCommitTs);
     }
-    background.execute(() -> commit(keys, decidedTs));
+    background.execute(() -> commit(keys, finalCommitTs));
   }
 
   /**
    * Returns whether a prewrite failed because its pessimistic lock was lost. These locks are kept
    * in memory, so a failover loses them.
    */
-  private static boolean reportsLostLock(Response part) {
-    return part.getPrewrite().getErrorsList().stream()
+  private static boolean reportsLostLock(Response regionResponse) {
+    return regionResponse.getPrewrite().getErrorsList().stream()
         .anyMatch(error -> error.getAbort().contains("PessimisticLockNotFound"));
   }
 
@@ -300,14 +300,14 @@ final class Transaction {
             .setCommitVersion(commitTs)
             .setUseAsyncCommit(true)
             .build();
-    for (Response part :
+    for (Response regionResponse :
         database.send(
             keys,
-            (to, group) ->
+            (ctx, group) ->
                 Request.newBuilder()
-                    .setCommit(commit.toBuilder().setContext(to).addAllKeys(group)))) {
-      if (part.getCommit().hasError()) {
-        throw Database.unexpected(part);
+                    .setCommit(commit.toBuilder().setContext(ctx).addAllKeys(group)))) {
+      if (regionResponse.getCommit().hasError()) {
+        throw Database.unexpected(regionResponse);
       }
     }
   }

@@ -42,7 +42,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class RegionScale {
   private static final int STORES = 30;
   private static final int BATCH = 1024;
-  private static final int SCAN = 1000;
+  private static final int SCAN_LIMIT = 1000;
   private static final long GIB = 1L << 30;
 
   private final int regions;
@@ -57,7 +57,7 @@ public final class RegionScale {
     scheduling =
         new SchedulingCoordinator(
             new OperatorController(
-                (region, order) -> {}, new OperatorJournal(new MetricRegistry())),
+                (region, command) -> {}, new OperatorJournal(new MetricRegistry())),
             new AtomicLong(1L << 40)::incrementAndGet,
             new SplittableRandom(1),
             () -> rules,
@@ -76,19 +76,19 @@ public final class RegionScale {
     RegionScale run = new RegionScale(regions);
     run.addStores();
     long before = usedHeap();
-    double first = run.reportAll(1);
+    double first = run.measureHeartbeats(1);
     long heap = usedHeap() - before;
-    double again = run.reportAll(2);
+    double steadyRate = run.measureHeartbeats(2);
     System.out.printf(
         Locale.ROOT,
         "RESULT RegionScale regions=%d heap_mib=%d first_reports_per_s=%.0f reports_per_s=%.0f%n",
         regions,
         heap >> 20,
         first,
-        again);
-    run.lookUp();
-    run.scan();
-    run.decide();
+        steadyRate);
+    run.measureLookups();
+    run.measureScans();
+    run.measureScheduling();
   }
 
   private static long usedHeap() {
@@ -120,7 +120,7 @@ public final class RegionScale {
     return ByteString.copyFromUtf8(Texts.format("t%018d_r", region));
   }
 
-  private RegionHeartbeatRequest report(long id, int round) {
+  private RegionHeartbeatRequest heartbeat(long id, int round) {
     Region.Builder region =
         Region.newBuilder()
             .setId(id)
@@ -145,11 +145,11 @@ public final class RegionScale {
   }
 
   /** Returns the heartbeats processed per second, excluding the time to build them. */
-  private double reportAll(int round) {
+  private double measureHeartbeats(int round) {
     long nanos = 0;
     for (long id = 1; id <= regions; id += BATCH) {
       for (long i = id; i < Math.min(id + BATCH, regions + 1L); i++) {
-        loop.offer(new ClusterCommand.RegionReport(report(i, round), order -> true, () -> {}));
+        loop.offer(new ClusterCommand.RegionReport(heartbeat(i, round), command -> true, () -> {}));
       }
       long start = System.nanoTime();
       loop.runOnce();
@@ -158,7 +158,7 @@ public final class RegionScale {
     return regions / (nanos / 1e9);
   }
 
-  private void lookUp() {
+  private void measureLookups() {
     RegionTree tree = loop.image().regions().tree();
     SplittableRandom random = new SplittableRandom(1);
     byte[][] keys = new byte[1 << 16][];
@@ -175,7 +175,7 @@ public final class RegionScale {
     System.out.printf(Locale.ROOT, "RESULT RegionScale lookup_ns=%.0f found=%d%n", nanos, found);
   }
 
-  private void scan() {
+  private void measureScans() {
     RegionTree tree = loop.image().regions().tree();
     SplittableRandom random = new SplittableRandom(2);
     long start = 0;
@@ -183,21 +183,21 @@ public final class RegionScale {
     for (int round = 0; round < 5; round++) {
       start = System.nanoTime();
       for (int i = 0; i < scans; i++) {
-        tree.scan(key(1 + random.nextLong(regions)).toByteArray(), new byte[0], SCAN);
+        tree.scan(key(1 + random.nextLong(regions)).toByteArray(), new byte[0], SCAN_LIMIT);
       }
     }
     double micros = (System.nanoTime() - start) / 1e3 / scans;
     System.out.printf(
-        Locale.ROOT, "RESULT RegionScale scan_regions=%d scan_us=%.0f%n", SCAN, micros);
+        Locale.ROOT, "RESULT RegionScale scan_regions=%d scan_us=%.0f%n", SCAN_LIMIT, micros);
   }
 
   /** Times scheduling rounds on a new leader, and again once the JIT has compiled them. */
-  private void decide() {
-    decide("first", 500);
-    decide("later", 5000);
+  private void measureScheduling() {
+    measureScheduling("first", 500);
+    measureScheduling("later", 5000);
   }
 
-  private void decide(String when, int rounds) {
+  private void measureScheduling(String label, int rounds) {
     long[] nanos = new long[rounds];
     for (int i = 0; i < rounds; i++) {
       clock.millis += 10;
@@ -209,7 +209,7 @@ public final class RegionScale {
     System.out.printf(
         Locale.ROOT,
         "RESULT RegionScale %s_decisions_ms p50=%.3f p99=%.3f max=%.3f operators=%d%n",
-        when,
+        label,
         nanos[rounds / 2] / 1e6,
         nanos[rounds * 99 / 100] / 1e6,
         nanos[rounds - 1] / 1e6,

@@ -40,7 +40,7 @@ final class BenchPd {
   private final AtomicLong lastTs = new AtomicLong();
   private final AtomicBoolean bootstrapped = new AtomicBoolean();
   private final Map<Long, Store> stores = new ConcurrentSkipListMap<>();
-  private final Map<Long, RegionHeartbeatRequest> reports = new ConcurrentSkipListMap<>();
+  private final Map<Long, RegionHeartbeatRequest> heartbeats = new ConcurrentSkipListMap<>();
   private final Map<Long, Consumer<RegionHeartbeatResponse>> streams =
       new ConcurrentSkipListMap<>();
 
@@ -58,34 +58,34 @@ final class BenchPd {
   }
 
   /** Returns the latest heartbeat of a region. */
-  @Nullable RegionHeartbeatRequest report(long regionId) {
-    return reports.get(regionId);
+  @Nullable RegionHeartbeatRequest heartbeat(long regionId) {
+    return heartbeats.get(regionId);
   }
 
   /** Returns the latest heartbeats of all regions, ordered by region ID. */
-  List<RegionHeartbeatRequest> reports() {
-    return List.copyOf(reports.values());
+  List<RegionHeartbeatRequest> heartbeats() {
+    return List.copyOf(heartbeats.values());
   }
 
   /** Returns the latest heartbeat of the region that holds a key. */
   @Nullable RegionHeartbeatRequest locate(byte[] key) {
-    return reports.values().stream()
-        .filter(report ->
+    return heartbeats.values().stream()
+        .filter(heartbeat ->
             Bytes.inRange(
                 key,
-                report.getRegion().getStartKey().toByteArray(),
-                report.getRegion().getEndKey().toByteArray()))
+                heartbeat.getRegion().getStartKey().toByteArray(),
+                heartbeat.getRegion().getEndKey().toByteArray()))
         .findAny()
         .orElse(null);
   }
 
   /** Sends an operator step to the region's leader. */
-  void order(long regionId, RegionHeartbeatResponse.Builder step) {
-    RegionHeartbeatRequest report = Objects.requireNonNull(reports.get(regionId));
+  void sendOperatorStep(long regionId, RegionHeartbeatResponse.Builder step) {
+    RegionHeartbeatRequest heartbeat = Objects.requireNonNull(heartbeats.get(regionId));
     step.setRegionId(regionId)
-        .setRegionEpoch(report.getRegion().getRegionEpoch())
-        .setTargetPeer(report.getLeader());
-    Objects.requireNonNull(streams.get(report.getLeader().getStoreId())).accept(step.build());
+        .setRegionEpoch(heartbeat.getRegion().getRegionEpoch())
+        .setTargetPeer(heartbeat.getLeader());
+    Objects.requireNonNull(streams.get(heartbeat.getLeader().getStoreId())).accept(step.build());
   }
 
   private static RegionHeartbeatRequest newer(
@@ -98,7 +98,7 @@ final class BenchPd {
   }
 
   private final class Gateway implements PdGateway {
-    private volatile Consumer<RegionHeartbeatResponse> orders = step -> {};
+    private volatile Consumer<RegionHeartbeatResponse> commandListener = step -> {};
 
     @Override
     public long clusterId() {
@@ -137,14 +137,14 @@ final class BenchPd {
     }
 
     @Override
-    public CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest report) {
+    public CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest heartbeat) {
       return completedStage(StoreHeartbeatResponse.getDefaultInstance());
     }
 
     @Override
-    public void regionHeartbeat(RegionHeartbeatRequest report) {
-      streams.put(report.getLeader().getStoreId(), orders);
-      reports.merge(report.getRegion().getId(), report, BenchPd::newer);
+    public void regionHeartbeat(RegionHeartbeatRequest heartbeat) {
+      streams.put(heartbeat.getLeader().getStoreId(), commandListener);
+      heartbeats.merge(heartbeat.getRegion().getId(), heartbeat, BenchPd::newer);
     }
 
     @Override
@@ -152,7 +152,7 @@ final class BenchPd {
 
     @Override
     public void onRegionOrders(Consumer<RegionHeartbeatResponse> listener) {
-      orders = listener;
+      commandListener = listener;
     }
 
     @Override
@@ -178,7 +178,7 @@ final class BenchPd {
     @Override
     public CompletionStage<Optional<Region>> regionById(long regionId) {
       return completedStage(
-          Optional.ofNullable(report(regionId)).map(RegionHeartbeatRequest::getRegion));
+          Optional.ofNullable(heartbeat(regionId)).map(RegionHeartbeatRequest::getRegion));
     }
 
     @Override

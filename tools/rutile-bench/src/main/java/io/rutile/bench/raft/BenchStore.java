@@ -61,7 +61,7 @@ final class BenchStore implements AutoCloseable {
         OnePortServer.builder()
             .address("127.0.0.1", 0)
             .eventLoops(loops)
-            .service(new Inbox(opened))
+            .service(new RaftService(opened))
             .onEventLoop()
             .direct(TikvGrpc.getBatchCommandsMethod())
             .start();
@@ -81,9 +81,9 @@ final class BenchStore implements AutoCloseable {
                     timers,
                     0,
                     id -> {
-                      Store self = opened.get();
-                      if (self != null) {
-                        self.onStoreUnreachable(id);
+                      Store current = opened.get();
+                      if (current != null) {
+                        current.onStoreUnreachable(id);
                       }
                     }),
                 Clock.system(),
@@ -93,7 +93,7 @@ final class BenchStore implements AutoCloseable {
                 APIVersion.V1,
                 directory.resolve("snap"),
                 server.port(),
-                new AmpleDisk(),
+                new UnlimitedDisk(),
                 TxnHooks.NONE,
                 List.of(),
                 new MetricRegistry(),
@@ -117,10 +117,10 @@ final class BenchStore implements AutoCloseable {
   }
 
   /** Receives Raft messages and snapshots. Runs on event loops, since snapshots here are small. */
-  private static final class Inbox implements TikvGrpc.AsyncService, BindableService {
+  private static final class RaftService implements TikvGrpc.AsyncService, BindableService {
     private final AtomicReference<Store> store;
 
-    Inbox(AtomicReference<Store> store) {
+    RaftService(AtomicReference<Store> store) {
       this.store = store;
     }
 
@@ -186,8 +186,8 @@ final class BenchStore implements AutoCloseable {
             }
             call.onNext(Done.getDefaultInstance());
             call.onCompleted();
-          } catch (RutileException refused) {
-            call.onError(refused);
+          } catch (RutileException e) {
+            call.onError(e);
           }
         }
       };

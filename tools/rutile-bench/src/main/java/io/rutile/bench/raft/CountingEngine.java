@@ -25,7 +25,7 @@ final class CountingEngine extends ForwardingEngine {
   private final KvEngine engine;
 
   /** Buffered puts to {@link Cf#RAFT}. Guarded by this. */
-  private final Map<ByteBuffer, byte[]> states = new HashMap<>();
+  private final Map<ByteBuffer, byte[]> bufferedRaftPuts = new HashMap<>();
 
   /** The number of batches written. Guarded by {@code this}. */
   private long changes;
@@ -36,7 +36,7 @@ final class CountingEngine extends ForwardingEngine {
   }
 
   @Override
-  public synchronized long changes() {
+  public synchronized long changeCount() {
     return changes;
   }
 
@@ -52,59 +52,59 @@ final class CountingEngine extends ForwardingEngine {
           EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different engine");
     }
     if (counting.batch.count() > 0) {
-      flushStates();
+      flushApplyStates();
       engine.write(counting.batch, sync);
     }
-    List<byte[]> puts = counting.states;
+    List<byte[]> puts = counting.bufferedRaftPuts;
     for (int i = 0; i < puts.size(); i += 2) {
-      states.put(ByteBuffer.wrap(puts.get(i)), puts.get(i + 1));
+      bufferedRaftPuts.put(ByteBuffer.wrap(puts.get(i)), puts.get(i + 1));
     }
     changes++;
   }
 
-  private synchronized void flushStates() {
-    if (!states.isEmpty()) {
+  private synchronized void flushApplyStates() {
+    if (!bufferedRaftPuts.isEmpty()) {
       try (WriteBatch batch = engine.newWriteBatch()) {
-        states.forEach((key, value) -> batch.put(Cf.RAFT, key.array(), value));
+        bufferedRaftPuts.forEach((key, value) -> batch.put(Cf.RAFT, key.array(), value));
         engine.write(batch, false);
       }
-      states.clear();
+      bufferedRaftPuts.clear();
     }
   }
 
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
-    flushStates();
+    flushApplyStates();
     return super.get(cf, key);
   }
 
   @Override
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
-    flushStates();
+    flushApplyStates();
     return super.multiGet(cf, keys);
   }
 
   @Override
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    flushStates();
+    flushApplyStates();
     return super.iterator(cf, lower, upper, options);
   }
 
   @Override
-  public PrefixCursor nearby(Cf cf) {
-    flushStates();
-    return super.nearby(cf);
+  public PrefixCursor prefixCursor(Cf cf) {
+    flushApplyStates();
+    return super.prefixCursor(cf);
   }
 
   @Override
-  public PrefixCursor versions() {
-    flushStates();
-    return super.versions();
+  public PrefixCursor versionCursor() {
+    flushApplyStates();
+    return super.versionCursor();
   }
 
   @Override
   public EngineSnapshot snapshot() {
-    flushStates();
+    flushApplyStates();
     return super.snapshot();
   }
 
@@ -113,7 +113,7 @@ final class CountingEngine extends ForwardingEngine {
     private final WriteBatch batch;
 
     /** Alternating keys and values, ordered after everything in {@link #batch}. */
-    private final List<byte[]> states = new ArrayList<>();
+    private final List<byte[]> bufferedRaftPuts = new ArrayList<>();
 
     private int values;
     private long valueBytes;
@@ -134,35 +134,35 @@ final class CountingEngine extends ForwardingEngine {
         values++;
         valueBytes += key.length + value.length;
       } else if (cf == Cf.RAFT) {
-        states.add(key);
-        states.add(value);
+        bufferedRaftPuts.add(key);
+        bufferedRaftPuts.add(value);
       } else {
-        ordered().put(cf, key, value);
+        flushBufferedPuts().put(cf, key, value);
       }
     }
 
     /** Returns the underlying batch, after adding the buffered puts to preserve their order. */
-    private WriteBatch ordered() {
-      for (int i = 0; i < states.size(); i += 2) {
-        batch.put(Cf.RAFT, states.get(i), states.get(i + 1));
+    private WriteBatch flushBufferedPuts() {
+      for (int i = 0; i < bufferedRaftPuts.size(); i += 2) {
+        batch.put(Cf.RAFT, bufferedRaftPuts.get(i), bufferedRaftPuts.get(i + 1));
       }
-      states.clear();
+      bufferedRaftPuts.clear();
       return batch;
     }
 
     @Override
     public void delete(Cf cf, byte[] key) {
-      ordered().delete(cf, key);
+      flushBufferedPuts().delete(cf, key);
     }
 
     @Override
     public void deleteRange(Cf cf, byte[] start, byte[] end) {
-      ordered().deleteRange(cf, start, end);
+      flushBufferedPuts().deleteRange(cf, start, end);
     }
 
     @Override
     public int count() {
-      return batch.count() + states.size() / 2 + values;
+      return batch.count() + bufferedRaftPuts.size() / 2 + values;
     }
 
     @Override
@@ -172,26 +172,26 @@ final class CountingEngine extends ForwardingEngine {
 
     @Override
     public void setSavePoint() {
-      ordered().setSavePoint();
+      flushBufferedPuts().setSavePoint();
       valuesAtSavePoint = values;
     }
 
     @Override
     public void rollbackToSavePoint() {
-      states.clear();
+      bufferedRaftPuts.clear();
       batch.rollbackToSavePoint();
       values = valuesAtSavePoint;
     }
 
     @Override
     public void popSavePoint() {
-      ordered().popSavePoint();
+      flushBufferedPuts().popSavePoint();
     }
 
     @Override
     public void clear() {
       batch.clear();
-      states.clear();
+      bufferedRaftPuts.clear();
       values = 0;
       valueBytes = 0;
     }

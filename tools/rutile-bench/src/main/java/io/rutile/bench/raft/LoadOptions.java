@@ -1,6 +1,6 @@
 package io.rutile.bench.raft;
 
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import picocli.CommandLine.Option;
 
 /** The command-line options of {@link RaftLoad}. */
@@ -19,14 +19,14 @@ final class LoadOptions {
 
   @Option(
       names = "--warmup",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "5",
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "10",
       description =
           "Duration of the measured load in seconds; 0 to skip it (default:"

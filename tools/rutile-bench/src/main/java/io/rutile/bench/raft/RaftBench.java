@@ -3,7 +3,7 @@ package io.rutile.bench.raft;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -86,7 +86,7 @@ public final class RaftBench implements Callable<Integer> {
 
   @Option(
       names = "--idle",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "0",
       description =
           "Duration of the idle measurement in seconds, with all regions hibernated; 0"
@@ -116,7 +116,7 @@ public final class RaftBench implements Callable<Integer> {
         succeeded = result.failed() == 0;
       }
       if (idleSeconds > 0) {
-        idle(cluster, out);
+        measureIdle(cluster, out);
       }
       out.flush();
       return succeeded ? 0 : 1;
@@ -133,20 +133,20 @@ public final class RaftBench implements Callable<Integer> {
         .with("raftstore.store-io-pool-size", logWriters);
   }
 
-  private void idle(RaftCluster cluster, PrintWriter out) throws IOException {
+  private void measureIdle(RaftCluster cluster, PrintWriter out) throws IOException {
     cluster.awaitHibernation();
     System.gc(); // Exclude the load's garbage from the idle footprint.
-    long cpu = RaftLoad.cpuNanos();
-    long until = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(idleSeconds);
-    clock.awaitMonotonic(until);
-    double used = (double) (RaftLoad.cpuNanos() - cpu) / TimeUnit.SECONDS.toNanos(idleSeconds);
+    long startCpuNanos = RaftLoad.cpuNanos();
+    long deadlineNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(idleSeconds);
+    clock.awaitMonotonic(deadlineNanos);
+    double cpuShare = (double) (RaftLoad.cpuNanos() - startCpuNanos) / TimeUnit.SECONDS.toNanos(idleSeconds);
     out.printf(
         Locale.ROOT,
         "raft idle stores=%d regions=%d seconds=%d cpuPercentOfOneCore=%.1f rssMiB=%d threads=%d%n",
         stores,
         regions,
         idleSeconds,
-        100 * used,
+        100 * cpuShare,
         rssKib() >> 10,
         ManagementFactory.getThreadMXBean().getThreadCount());
   }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class RaftCluster implements AutoCloseable {
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final int SPLIT_KEYS = 96;
+  private static final int MAX_SPLIT_KEYS = 96;
 
   /** The overhead of a log entry beyond its value. */
   private static final int OVERHEAD_BYTES = 40;
@@ -61,27 +61,27 @@ final class RaftCluster implements AutoCloseable {
 
   /** Creates the regions, and assigns their leaders to the stores round-robin. */
   void populate(int regions) {
-    await("the first leader election", () -> pd.reports().size() == 1);
-    long first = pd.reports().getFirst().getRegion().getId();
+    await("the first leader election", () -> pd.heartbeats().size() == 1);
+    long first = pd.heartbeats().getFirst().getRegion().getId();
     for (BenchStore store : stores) {
       long storeId = store.store().storeId();
       if (peerOn(first, storeId) == null) {
-        add(first, storeId);
+        addPeer(first, storeId);
       }
     }
-    for (int made = 1; made < regions; made += SPLIT_KEYS) {
-      split(made, Math.min(regions, made + SPLIT_KEYS));
+    for (int created = 1; created < regions; created += MAX_SPLIT_KEYS) {
+      split(created, Math.min(regions, created + MAX_SPLIT_KEYS));
     }
-    await("heartbeats from all regions", () -> pd.reports().size() == regions);
+    await("heartbeats from all regions", () -> pd.heartbeats().size() == regions);
     spreadLeaders();
   }
 
-  private void add(long region, long storeId) {
+  private void addPeer(long region, long storeId) {
     Peer learner =
         Peer.newBuilder().setId(pd.allocId()).setStoreId(storeId).setRole(PeerRole.Learner).build();
-    change(region, ConfChangeType.AddLearnerNode, learner, () -> peerOn(region, storeId) != null);
-    await("the data on store " + storeId, () -> report(region).getPendingPeersCount() == 0);
-    change(
+    changePeer(region, ConfChangeType.AddLearnerNode, learner, () -> peerOn(region, storeId) != null);
+    await("the data on store " + storeId, () -> heartbeat(region).getPendingPeersCount() == 0);
+    changePeer(
         region,
         ConfChangeType.AddNode,
         learner,
@@ -91,14 +91,14 @@ final class RaftCluster implements AutoCloseable {
         });
   }
 
-  private void change(long region, ConfChangeType type, Peer peer, BooleanSupplier done) {
+  private void changePeer(long region, ConfChangeType type, Peer peer, BooleanSupplier done) {
     await(
         "a conf change",
         () -> {
           if (done.getAsBoolean()) {
             return true;
           }
-          pd.order(
+          pd.sendOperatorStep(
               region,
               RegionHeartbeatResponse.newBuilder()
                   .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
@@ -107,8 +107,8 @@ final class RaftCluster implements AutoCloseable {
         });
   }
 
-  private RegionHeartbeatRequest report(long region) {
-    RegionHeartbeatRequest found = pd.report(region);
+  private RegionHeartbeatRequest heartbeat(long region) {
+    RegionHeartbeatRequest found = pd.heartbeat(region);
     if (found == null) {
       throw new IllegalStateException("no leader for region " + region);
     }
@@ -116,7 +116,7 @@ final class RaftCluster implements AutoCloseable {
   }
 
   private @Nullable Peer peerOn(long region, long storeId) {
-    for (Peer peer : report(region).getRegion().getPeersList()) {
+    for (Peer peer : heartbeat(region).getRegion().getPeersList()) {
       if (peer.getStoreId() == storeId) {
         return peer;
       }
@@ -144,9 +144,9 @@ final class RaftCluster implements AutoCloseable {
               storeOf(last.getLeader())
                   .splitRegion(last.getRegion().getId(), last.getRegion().getRegionEpoch(), keys)
                   .toCompletableFuture();
-          return done.handle((parts, failure) -> failure == null).join();
+          return done.handle((newRegions, failure) -> failure == null).join();
         });
-    await("the regions of a split", () -> pd.reports().size() >= to);
+    await("the regions of a split", () -> pd.heartbeats().size() >= to);
   }
 
   private Store storeOf(Peer peer) {
@@ -159,26 +159,26 @@ final class RaftCluster implements AutoCloseable {
   }
 
   private void spreadLeaders() {
-    Map<Long, Long> wanted = new HashMap<>();
-    List<RegionHeartbeatRequest> regions = pd.reports();
+    Map<Long, Long> targetLeaders = new HashMap<>();
+    List<RegionHeartbeatRequest> regions = pd.heartbeats();
     for (int i = 0; i < regions.size(); i++) {
       long id = regions.get(i).getRegion().getId();
-      wanted.put(id, stores.get(i % stores.size()).store().storeId());
+      targetLeaders.put(id, stores.get(i % stores.size()).store().storeId());
     }
     await(
         "leaders on all stores",
         () -> {
-          wanted
+          targetLeaders
               .entrySet()
-              .removeIf(want -> report(want.getKey()).getLeader().getStoreId() == want.getValue());
-          wanted.forEach((id, storeId) ->
-              pd.order(
+              .removeIf(entry -> heartbeat(entry.getKey()).getLeader().getStoreId() == entry.getValue());
+          targetLeaders.forEach((id, storeId) ->
+              pd.sendOperatorStep(
                   id,
                   RegionHeartbeatResponse.newBuilder()
                       .setTransferLeader(
                           TransferLeader.newBuilder().setPeer(peerOn(id, storeId)))));
-          pause(wanted.isEmpty() ? 0 : 10 * POLL_NANOS);
-          return wanted.isEmpty();
+          pause(targetLeaders.isEmpty() ? 0 : 10 * POLL_NANOS);
+          return targetLeaders.isEmpty();
         });
   }
 
@@ -207,7 +207,7 @@ final class RaftCluster implements AutoCloseable {
 
   private List<Target> targets() {
     List<Target> targets = new ArrayList<>();
-    for (RegionHeartbeatRequest report : pd.reports()) {
+    for (RegionHeartbeatRequest report : pd.heartbeats()) {
       byte[] start = report.getRegion().getStartKey().toByteArray();
       targets.add(
           new Target(
@@ -237,11 +237,11 @@ final class RaftCluster implements AutoCloseable {
     clock.awaitMonotonic(clock.monotonicNanos() + nanos);
   }
 
-  private void await(String what, BooleanSupplier condition) {
+  private void await(String description, BooleanSupplier condition) {
     long end = clock.monotonicNanos() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (clock.monotonicNanos() - end > 0) {
-        throw new IllegalStateException("timed out waiting for " + what);
+        throw new IllegalStateException("timed out waiting for " + description);
       }
       pause(POLL_NANOS);
     }

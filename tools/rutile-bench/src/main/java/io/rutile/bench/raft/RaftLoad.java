@@ -23,13 +23,13 @@ final class RaftLoad {
   private final LoadOptions options;
   private final Clock clock;
   private final LongFunction<? extends CompletableFuture<?>> writes;
-  private final AtomicLong numbers = new AtomicLong();
-  private final LongAdder done = new LongAdder();
+  private final AtomicLong nextSequence = new AtomicLong();
+  private final LongAdder succeeded = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private final ConcurrentHistogram nanos = new ConcurrentHistogram(3);
+  private final ConcurrentHistogram latencyNanos = new ConcurrentHistogram(3);
   private final CountDownLatch running;
-  private final long warm;
-  private final long end;
+  private final long measureStartNanos;
+  private final long endNanos;
 
   /**
    * @param writes starts the write with the given sequence number, from 0, and returns a future of
@@ -40,13 +40,13 @@ final class RaftLoad {
     this.clock = clock;
     this.writes = writes;
     this.running = new CountDownLatch(options.inFlight);
-    this.warm = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(options.warmupSeconds);
-    this.end = warm + TimeUnit.SECONDS.toNanos(options.durationSeconds);
+    this.measureStartNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(options.warmupSeconds);
+    this.endNanos = measureStartNanos + TimeUnit.SECONDS.toNanos(options.durationSeconds);
   }
 
   /** The resources that the whole process used during the measurement. */
   private record Cost(long cpuNanos, long allocatedBytes) {
-    static Cost soFar() {
+    static Cost current() {
       return new Cost(RaftLoad.cpuNanos(), RaftLoad.allocatedBytes());
     }
 
@@ -73,10 +73,10 @@ final class RaftLoad {
     for (int i = 0; i < options.inFlight; i++) {
       writeUntilPending();
     }
-    clock.awaitMonotonic(warm);
-    Cost before = Cost.soFar();
-    clock.awaitMonotonic(end);
-    Cost used = Cost.soFar().since(before);
+    clock.awaitMonotonic(measureStartNanos);
+    Cost before = Cost.current();
+    clock.awaitMonotonic(endNanos);
+    Cost used = Cost.current().since(before);
     boolean interrupted = false;
     while (running.getCount() > 0) {
       try {
@@ -92,7 +92,7 @@ final class RaftLoad {
   }
 
   private Result result(Cost used) {
-    long writes = done.sum();
+    long writes = succeeded.sum();
     return new Result(
         failed.sum(),
         Texts.format(
@@ -103,8 +103,8 @@ final class RaftLoad {
             (double) writes / options.durationSeconds,
             used.cpuNanos() / NANOS_PER_MICRO / Math.max(1, writes),
             used.allocatedBytes() / Math.max(1, writes),
-            nanos.getValueAtPercentile(50) / NANOS_PER_MILLI,
-            nanos.getValueAtPercentile(99) / NANOS_PER_MILLI,
+            latencyNanos.getValueAtPercentile(50) / NANOS_PER_MILLI,
+            latencyNanos.getValueAtPercentile(99) / NANOS_PER_MILLI,
             failed.sum(),
             ManagementFactory.getThreadMXBean().getThreadCount()));
   }
@@ -115,30 +115,30 @@ final class RaftLoad {
    */
   private void writeUntilPending() {
     while (true) {
-      long sent = clock.monotonicNanos();
-      if (sent - end >= 0) {
+      long sentNanos = clock.monotonicNanos();
+      if (sentNanos - endNanos >= 0) {
         running.countDown();
         return;
       }
-      CompletableFuture<?> write = writes.apply(numbers.getAndIncrement());
+      CompletableFuture<?> write = writes.apply(nextSequence.getAndIncrement());
       if (!write.isDone()) {
         write.whenComplete((applied, failure) -> {
-          record(sent, failure);
+          record(sentNanos, failure);
           writeUntilPending();
         });
         return;
       }
-      record(sent, write.isCompletedExceptionally() ? write.exceptionNow() : null);
+      record(sentNanos, write.isCompletedExceptionally() ? write.exceptionNow() : null);
     }
   }
 
-  private void record(long sent, @Nullable Throwable failure) {
+  private void record(long sentNanos, @Nullable Throwable failure) {
     long now = clock.monotonicNanos();
     if (failure != null) {
       failed.increment();
-    } else if (now - warm > 0 && now - end < 0) {
-      done.increment();
-      nanos.recordValue(now - sent);
+    } else if (now - measureStartNanos > 0 && now - endNanos < 0) {
+      succeeded.increment();
+      latencyNanos.recordValue(now - sentNanos);
     }
   }
 

@@ -84,8 +84,8 @@ class LoadToolTest {
     Measurement cluster = new Measurement("cluster");
     long before = System.currentTimeMillis();
     cluster.start();
-    cluster.done(9_000_000);
-    cluster.done(11_000_000);
+    cluster.recordSuccess(9_000_000);
+    cluster.recordSuccess(11_000_000);
     cluster.stop();
 
     Report report = new Report(config(Mode.RAW, Workload.GET), List.of(cluster));
@@ -183,9 +183,9 @@ class LoadToolTest {
   void aMixedLoadReportsReadsAndWritesSeparately() {
     Measurement cluster = new Measurement("cluster");
     cluster.start();
-    cluster.done(Operation.PUT, 2_000_000);
+    cluster.recordSuccess(Operation.PUT, 2_000_000);
     assertThat(cluster.toRow()).hasLineCount(1);
-    cluster.done(Operation.GET, 100_000);
+    cluster.recordSuccess(Operation.GET, 100_000);
     cluster.stop();
 
     assertThat(cluster.toRow())
@@ -200,7 +200,7 @@ class LoadToolTest {
 
   private static Measurement measured(Measurement measurement) {
     measurement.start();
-    measurement.done(1_000_000);
+    measurement.recordSuccess(1_000_000);
     measurement.stop();
     return measurement;
   }
@@ -210,7 +210,7 @@ class LoadToolTest {
     int[] hits = new int[(int) config.keys()];
     int draws = 100_000;
     for (int i = 0; i < draws; i++) {
-      hits[(int) chooser.index()]++;
+      hits[(int) chooser.nextIndex()]++;
     }
     return Arrays.stream(hits).max().orElseThrow() / (double) draws;
   }

@@ -92,7 +92,7 @@ class StoreFailureTest {
 
   @Test
   void aRunWithoutAnySuccessFailsWithTheLastError() {
-    result.failed(Status.UNAVAILABLE.withDescription("crashed").asException());
+    result.recordError(Status.UNAVAILABLE.withDescription("crashed").asException());
 
     assertThatThrownBy(result::requireOperations)
         .isInstanceOf(BenchException.class)
@@ -110,18 +110,18 @@ class StoreFailureTest {
               public void onResponse(int lane, int slot, Response response) {}
 
               @Override
-              public void broken(BatchStream broken, Throwable cause) {
+              public void onBroken(BatchStream broken, Throwable cause) {
                 failure.complete(cause);
               }
             });
     for (int second = 0; second < 10; second++) {
-      stream.checkSilence(); // No response is pending yet.
+      stream.checkTimeout(); // No response is pending yet.
     }
     assertThat(stream.isBroken()).isFalse();
 
     stream.send(List.of(Request.getDefaultInstance()), List.of(1L));
     for (int second = 0; second < 5; second++) {
-      stream.checkSilence();
+      stream.checkTimeout();
     }
 
     assertThat(failure.get(1, TimeUnit.MINUTES)).hasMessageContaining("no response for 5 s");

@@ -11,12 +11,12 @@ class SerialWorkTest {
   void theBusiestPinnedThreadOrLockSetsTheCeiling() {
     SerialWork work =
         SerialWork.between(
-            Map.of("1", new ThreadUse("apply-0", 5000, 0)),
+            Map.of("1", new ThreadUsage("apply-0", 5000, 0)),
             Map.of(
-                "1", new ThreadUse("apply-0", 5100, 0),
-                "2", new ThreadUse("apply-1", 200, 0),
-                "3", new ThreadUse("read-0", 700, 0),
-                "4", new ThreadUse("C2 CompilerThre", 9000, 0)),
+                "1", new ThreadUsage("apply-0", 5100, 0),
+                "2", new ThreadUsage("apply-1", 200, 0),
+                "3", new ThreadUsage("read-0", 700, 0),
+                "4", new ThreadUsage("C2 CompilerThre", 9000, 0)),
             List.of("LogWriter.turn;write 1", "ApplyWorker.turn 3", "Compile::Optimize 36"));
 
     assertThat(work.plus(work).report(10))

@@ -104,7 +104,7 @@ public final class BackupCommand implements Runnable {
       description = "Maximum write throughput of each store in MB/s; 0 for no limit")
   long rateLimit;
 
-  @Mixin StorageFlags crypter = new StorageFlags();
+  @Mixin CrypterFlags crypter = new CrypterFlags();
 
   @Override
   public void run() {
@@ -114,7 +114,7 @@ public final class BackupCommand implements Runnable {
       ClusterClient client = cluster.client();
       result =
           new BackupCoordinator(client, ProgressBars.newContext())
-              .run(keyspace.isEmpty() ? backup : backup.within(prefix(client)));
+              .run(keyspace.isEmpty() ? backup : backup.within(keyspacePrefix(client)));
     }
     PrintWriter out = spec.commandLine().getOut();
     out.println(
@@ -134,13 +134,13 @@ public final class BackupCommand implements Runnable {
     }
   }
 
-  private byte[] prefix(ClusterClient cluster) {
+  private byte[] keyspacePrefix(ClusterClient cluster) {
     if (cluster.apiVersion() != APIVersion.V2) {
       throw new BackupException("--keyspace needs a cluster with storage.api-version = 2");
     }
     int id =
         cluster.keyspaces().stream()
-            .filter(one -> one.getName().equals(keyspace))
+            .filter(meta -> meta.getName().equals(keyspace))
             .findFirst()
             .orElseThrow(() -> new BackupException("keyspace " + keyspace + " does not exist"))
             .getId();
@@ -154,7 +154,7 @@ public final class BackupCommand implements Runnable {
     long bytesPerSecond = (long) Math.clamp(rateLimit, -1, Integer.MAX_VALUE) * MEGABYTE;
     return new BackupSpec(
         StorageUrl.parse(storage, System.getenv()),
-        new KeyRange(key("--start", start), key("--end", end)),
+        new KeyRange(parseHexKey("--start", start), parseHexKey("--end", end)),
         raw,
         at.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Timestamps.parse(at)),
         since.isEmpty() ? Optional.empty() : Optional.of(StorageUrl.parse(since, System.getenv())),
@@ -170,7 +170,7 @@ public final class BackupCommand implements Runnable {
     };
   }
 
-  private static byte[] key(String flag, String hex) {
+  private static byte[] parseHexKey(String flag, String hex) {
     try {
       return HexFormat.of().parseHex(hex);
     } catch (IllegalArgumentException e) {

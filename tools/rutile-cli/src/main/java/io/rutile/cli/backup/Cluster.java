@@ -109,7 +109,7 @@ final class Cluster implements AutoCloseable {
     return stores;
   }
 
-  List<Store> members() {
+  List<Store> dataStores() {
     return stores.dataStores();
   }
 

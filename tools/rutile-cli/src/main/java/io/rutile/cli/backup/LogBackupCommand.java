@@ -60,11 +60,11 @@ public final class LogBackupCommand implements Runnable {
                   "An empty directory or bucket prefix, in the same format as for rutile backup")
           String location,
       @Mixin Cluster.Flags flags,
-      @Mixin StorageFlags.OfLog crypter) {
+      @Mixin CrypterFlags.LogFlags crypter) {
     CipherInfo cipher = crypter.cipher();
     StorageBackend backend = StorageUrl.parseForTask(location, System.getenv());
     try (Cluster cluster = new Cluster(flags)) {
-      for (Store store : cluster.members()) {
+      for (Store store : cluster.dataStores()) {
         if (!cluster.stores().logsChanges(store.getId())) {
           throw new BackupException(
               "log-backup.enable is false on the store at "
@@ -118,8 +118,8 @@ public final class LogBackupCommand implements Runnable {
     print("  checkpoint lag: " + lagMillis / 1000 + " s");
     print("  storage: " + StorageUrl.describe(task.info().getStorage()));
     for (StreamBackupError error : task.currentErrors()) {
-      String verb = LogTask.isStall(error) ? " is stalled: " : " has failed: ";
-      print("  store " + error.getStoreId() + verb + error.getErrorMessage());
+      String status = LogTask.isStall(error) ? " is stalled: " : " has failed: ";
+      print("  store " + error.getStoreId() + status + error.getErrorMessage());
     }
   }
 

@@ -68,9 +68,9 @@ public final class RestoreCommand implements Runnable {
               + " A corrupt file then fails the restore halfway")
   boolean skipFileChecksums;
 
-  @Mixin StorageFlags crypter = new StorageFlags();
+  @Mixin CrypterFlags crypter = new CrypterFlags();
 
-  @Mixin StorageFlags.OfLog logCrypter = new StorageFlags.OfLog();
+  @Mixin CrypterFlags.LogFlags logCrypter = new CrypterFlags.LogFlags();
 
   @Override
   public void run() {

@@ -19,7 +19,7 @@ final class VerifyCommand implements Runnable {
   @Parameters(paramLabel = "STORAGE", description = "Location of the backup")
   String storage = "";
 
-  @Mixin StorageFlags crypter = new StorageFlags();
+  @Mixin CrypterFlags crypter = new CrypterFlags();
 
   @Override
   public void run() {

@@ -13,7 +13,7 @@ import picocli.CommandLine.ParseResult;
  */
 public final class HelpRequests {
   /** A command whose operands are the user's data, which can be any text. */
-  public interface TakesData {}
+  public interface AcceptsUserData {}
 
   public static final String DASH_HINT =
       "To pass a key or value that begins with a dash, put -- before it and after all options.";
@@ -39,7 +39,7 @@ public final class HelpRequests {
       throw new ParameterException(
           command, option.shortestName() + " must be an argument of its own. " + DASH_HINT);
     }
-    if (command.getCommand() instanceof TakesData
+    if (command.getCommand() instanceof AcceptsUserData
         && !command.getParseResult().matchedPositionals().isEmpty()) {
       throw new ParameterException(
           command, option.longestName() + " cannot be used with a key. " + DASH_HINT);

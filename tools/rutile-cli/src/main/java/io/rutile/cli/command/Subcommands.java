@@ -14,27 +14,27 @@ public final class Subcommands {
    * Adds subcommands to {@code line}.
    *
    * @param commands the picocli command classes
-   * @param isCalled whether the named command may run; the others get a stub with just the name and
+   * @param isRequested whether the named command may run; the others get a stub with just the name and
    *     description, for the help text
    */
-  public static void add(CommandLine line, List<Class<?>> commands, Predicate<String> isCalled) {
+  public static void add(CommandLine line, List<Class<?>> commands, Predicate<String> isRequested) {
     for (Class<?> command : commands) {
-      Command declared = command.getAnnotation(Command.class);
-      if (isCalled.test(declared.name())
-          || List.of(declared.aliases()).stream().anyMatch(isCalled)) {
+      Command annotation = command.getAnnotation(Command.class);
+      if (isRequested.test(annotation.name())
+          || List.of(annotation.aliases()).stream().anyMatch(isRequested)) {
         line.addSubcommand(command);
       } else {
-        line.addSubcommand(listed(declared));
+        line.addSubcommand(stub(annotation));
       }
     }
   }
 
-  private static CommandLine listed(Command declared) {
-    CommandSpec spec = CommandSpec.create().name(declared.name()).aliases(declared.aliases());
+  private static CommandLine stub(Command annotation) {
+    CommandSpec spec = CommandSpec.create().name(annotation.name()).aliases(annotation.aliases());
     spec.usageMessage()
-        .header(declared.header())
-        .description(declared.description())
-        .hidden(declared.hidden());
+        .header(annotation.header())
+        .description(annotation.description())
+        .hidden(annotation.hidden());
     return new CommandLine(spec);
   }
 }

@@ -75,12 +75,12 @@ final class DeleteCommand extends KvSubcommand {
     if (!hasKeyspace()) {
       long now = db.timestamp();
       for (KeyValue entry : db.raw().scan(range).keysOnly()) {
-        Optional<Bytes> owner = transactionalKey(entry.key().toByteArray(), now);
-        if (owner.isPresent()) {
+        Optional<Bytes> txnKey = transactionalKey(entry.key().toByteArray(), now);
+        if (txnKey.isPresent()) {
           printErr(
               "rutile: nothing was deleted, because the prefix also covers a value of the"
                   + " transactional key "
-                  + owner.get()
+                  + txnKey.get()
                   + "; use a longer prefix, or delete the raw keys one by one");
           return ExitCode.SOFTWARE;
         }

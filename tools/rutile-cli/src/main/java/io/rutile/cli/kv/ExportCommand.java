@@ -44,7 +44,7 @@ final class ExportCommand extends KvSubcommand {
   @Override
   int run() throws IOException {
     Range range = keys.range(this);
-    requireHistory(timestamp);
+    rejectTimestampWithRaw(timestamp);
     if (checkpoint != null && file == null) {
       throw usageError("--checkpoint needs --file: an export to stdout cannot be resumed");
     }

@@ -4,7 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Causes;
 import io.rutile.base.tls.TlsFiles;
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.cli.command.HelpRequests;
 import io.rutile.cli.command.PdEndpoints;
 import io.rutile.cli.pdctl.TlsFlags;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
  * codes.
  */
 @Command(mixinStandardHelpOptions = true)
-abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData {
+abstract class KvSubcommand implements Callable<Integer>, HelpRequests.AcceptsUserData {
   static final int NOT_FOUND = 3;
   static final int UNDETERMINED = 4;
 
@@ -80,7 +80,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       defaultValue = "20s",
       description = "Time limit of each request, including retries (default: ${DEFAULT-VALUE})")
   private int timeoutSeconds;
@@ -114,7 +114,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   }
 
   final Rutile connect() {
-    Duration timeout = Duration.ofSeconds(positive("--timeout", timeoutSeconds));
+    Duration timeout = Duration.ofSeconds(requirePositive("--timeout", timeoutSeconds));
     ClientOptions options = ClientOptions.DEFAULT.withTimeout(timeout).withConnectTimeout(timeout);
     if (keyspace != null) {
       options = options.withKeyspace(keyspace);
@@ -134,14 +134,14 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
    * latest snapshot if {@code timestamp} is null.
    */
   final KeyReader reader(Rutile db, @Nullable Long timestamp) {
-    requireHistory(timestamp);
+    rejectTimestampWithRaw(timestamp);
     if (raw) {
       return db.raw();
     }
     return timestamp == null ? db.snapshot() : db.snapshot(timestamp);
   }
 
-  final void requireHistory(@Nullable Long timestamp) {
+  final void rejectTimestampWithRaw(@Nullable Long timestamp) {
     if (raw && timestamp != null) {
       throw usageError("--at cannot be used with --raw: raw keys have no history");
     }
@@ -192,7 +192,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
     return key;
   }
 
-  final long positive(String flag, long value) {
+  final long requirePositive(String flag, long value) {
     if (value <= 0) {
       throw usageError(flag + " must be positive, got " + value);
     }

@@ -1,6 +1,6 @@
 package io.rutile.cli.kv;
 
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.IOException;
@@ -17,7 +17,7 @@ final class PutCommand extends KvSubcommand {
    * The maximum size of a value on stdin: four times what stores accept by default, and small
    * enough for a tool's heap.
    */
-  private static final int STDIN_MIB_MAX = 32;
+  private static final int MAX_STDIN_MIB = 32;
 
   @Parameters(index = "0", paramLabel = "KEY")
   private String key;
@@ -32,7 +32,7 @@ final class PutCommand extends KvSubcommand {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = Seconds.class,
+      converter = SecondsConverter.class,
       description =
           "Time after which the key expires, such as 90 (seconds) or 1h30m; needs --raw and storage.enable-ttl")
   private @Nullable Integer ttlSeconds;
@@ -42,7 +42,7 @@ final class PutCommand extends KvSubcommand {
     if (ttlSeconds != null && !raw) {
       throw usageError("--ttl needs --raw: transactional keys expire only through the Java client");
     }
-    Duration ttl = ttlSeconds == null ? null : Duration.ofSeconds(positive("--ttl", ttlSeconds));
+    Duration ttl = ttlSeconds == null ? null : Duration.ofSeconds(requirePositive("--ttl", ttlSeconds));
     Bytes keyBytes = decodeKey(key);
     Bytes valueBytes = value == null ? readStdin() : decode(value);
     try (Rutile db = connect()) {
@@ -61,10 +61,10 @@ final class PutCommand extends KvSubcommand {
     if (streams().inIsTerminal()) {
       printErr("Type the value, then press Ctrl-D.");
     }
-    int limit = STDIN_MIB_MAX << 20;
+    int limit = MAX_STDIN_MIB << 20;
     byte[] bytes = streams().in().readNBytes(limit + 1);
     if (bytes.length > limit) {
-      throw usageError("the value on stdin is larger than " + STDIN_MIB_MAX + " MiB");
+      throw usageError("the value on stdin is larger than " + MAX_STDIN_MIB + " MiB");
     }
     return Bytes.of(bytes);
   }

@@ -35,8 +35,8 @@ final class RangeFlags {
 
   /** Returns advice for a range that matched nothing, if it may have been meant as a tuple. */
   String tupleHint(KvSubcommand command) {
-    List<String> given = Stream.of(prefix, from, to).filter(key -> !key.isEmpty()).toList();
-    return given.isEmpty() || (command.readsTuples() && given.getFirst().startsWith("("))
+    List<String> arguments = Stream.of(prefix, from, to).filter(key -> !key.isEmpty()).toList();
+    return arguments.isEmpty() || (command.readsTuples() && arguments.getFirst().startsWith("("))
         ? ""
         : " If the keys are tuples, as in a Subspace, select them like this: '(\"name\")' -i tuple";
   }

@@ -37,7 +37,7 @@ final class ScanCommand extends KvSubcommand {
   @Override
   int run() throws IOException {
     Range range = keys.range(this);
-    long entries = limit == null ? Long.MAX_VALUE : positive("--limit", limit);
+    long entries = limit == null ? Long.MAX_VALUE : requirePositive("--limit", limit);
     try (Rutile db = connect();
         Printer printer = output.printer(streams())) {
       Scan scan = reader(db, timestamp).scan(range).limit(entries);

@@ -29,8 +29,8 @@ final class TupleText {
   private static final Pattern INTEGER = token("(-?\\d+)(?![\\w.])");
   private static final Pattern FLOAT =
       token("(NaN|-?Infinity|-?\\d+(?:\\.\\d+)?(?:[eE][-+]?\\d+)?)(f?)");
-  private static final Pattern WORD = token("(null|true|false)");
-  private static final int DEPTH_MAX = 100;
+  private static final Pattern KEYWORD = token("(null|true|false)");
+  private static final int MAX_DEPTH = 100;
 
   private final String text;
   private final Matcher matcher;
@@ -54,9 +54,9 @@ final class TupleText {
    * parse as tuples by accident.
    */
   static String formatValue(Bytes value) {
-    boolean accidental =
+    boolean isPlainValue =
         value.startsWith(Bytes.of("\0")) || value.toString().equals(value.toUtf8());
-    return accidental ? escaped(value) : formatKey(value);
+    return isPlainValue ? escaped(value) : formatKey(value);
   }
 
   /**
@@ -66,7 +66,7 @@ final class TupleText {
   private static Optional<String> asTuple(Bytes bytes) {
     try {
       return Optional.of(Tuple.unpack(bytes).toString()).filter(text -> parse(text).equals(bytes));
-    } catch (IllegalArgumentException notATuple) {
+    } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
   }
@@ -85,16 +85,16 @@ final class TupleText {
     }
     TupleText parser = new TupleText(text);
     parser.accept(OPEN);
-    Tuple tuple = parser.restOfTuple(0);
+    Tuple tuple = parser.parseTupleBody(0);
     if (!parser.accept(END)) {
       throw parser.expected("the end of the input");
     }
     return tuple.pack();
   }
 
-  private Tuple restOfTuple(int depth) {
-    if (depth > DEPTH_MAX) {
-      throw expected("at most " + DEPTH_MAX + " levels of nesting");
+  private Tuple parseTupleBody(int depth) {
+    if (depth > MAX_DEPTH) {
+      throw expected("at most " + MAX_DEPTH + " levels of nesting");
     }
     List<@Nullable Object> elements = new ArrayList<>();
     boolean separated = true;
@@ -102,15 +102,15 @@ final class TupleText {
       if (!separated) {
         throw expected("a comma or a closing parenthesis");
       }
-      elements.add(element(depth));
+      elements.add(parseElement(depth));
       separated = accept(COMMA);
     }
     return Tuple.of(elements.toArray());
   }
 
-  private @Nullable Object element(int depth) {
+  private @Nullable Object parseElement(int depth) {
     if (accept(OPEN)) {
-      return restOfTuple(depth + 1);
+      return parseTupleBody(depth + 1);
     } else if (accept(QUOTED)) {
       byte[] bytes = KeyText.unescape(matcher.group(3));
       if (!matcher.group(1).isEmpty()) {
@@ -128,7 +128,7 @@ final class TupleText {
         return Double.valueOf(matcher.group(1));
       }
       return Float.valueOf(matcher.group(1));
-    } else if (accept(WORD)) {
+    } else if (accept(KEYWORD)) {
       return matcher.group(1).equals("null") ? null : Boolean.valueOf(matcher.group(1));
     }
     throw expected("\"text\", b\"bytes\", a number, true, false, null, a UUID or a tuple");
@@ -140,8 +140,8 @@ final class TupleText {
     return found;
   }
 
-  private IllegalArgumentException expected(String what) {
+  private IllegalArgumentException expected(String description) {
     return new IllegalArgumentException(
-        "invalid tuple " + text + ": expected " + what + " at character " + (position + 1));
+        "invalid tuple " + text + ": expected " + description + " at character " + (position + 1));
   }
 }

@@ -43,7 +43,7 @@ final class WatchCommand extends KvSubcommand {
     if (raw) {
       throw usageError("raw keys cannot be watched");
     }
-    long remaining = limit == null ? Long.MAX_VALUE : positive("--limit", limit);
+    long remaining = limit == null ? Long.MAX_VALUE : requirePositive("--limit", limit);
     Bytes prefixBytes = decode(prefix);
     Range range = prefixRange(prefix);
     try (Rutile db = connect();

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         "Helps migrate a running cluster from TiKV to Rutile; see docs/move-from-tikv.md.")
 public final class MoveCommand implements Callable<Integer> {
   /** The mutually exclusive actions. */
-  static final class Task {
+  static final class Action {
     @Option(
         names = "--check",
         arity = "0..1",
@@ -57,7 +57,7 @@ public final class MoveCommand implements Callable<Integer> {
   }
 
   @ArgGroup(multiplicity = "1")
-  private Task task = new Task();
+  private Action action = new Action();
 
   @Mixin TlsFlags certificates;
 
@@ -69,16 +69,16 @@ public final class MoveCommand implements Callable<Integer> {
     TlsFiles files = certificates.files();
     TlsIdentity tls = files == null ? null : TlsIdentity.load(files);
     try {
-      if (task.check != null) {
-        return check(task.check, files, tls, out);
+      if (action.check != null) {
+        return check(action.check, files, tls, out);
       }
-      if (task.progress != null) {
-        try (PdHttp pd = new PdHttp(task.progress, files)) {
+      if (action.progress != null) {
+        try (PdHttp pd = new PdHttp(action.progress, files)) {
           out.println(new RunningCluster(pd).progress());
         }
         return 0;
       }
-      return giveBack(String.valueOf(task.giveBack), tls, out);
+      return giveBack(String.valueOf(action.giveBack), tls, out);
     } catch (PdCtlException e) {
       spec.commandLine().getErr().println("rutile: " + e.getMessage());
       return 1;
@@ -110,12 +110,12 @@ public final class MoveCommand implements Callable<Integer> {
   private static int giveBack(String address, @Nullable TlsIdentity tls, PrintWriter out) {
     ChannelOptions options = ChannelOptions.of(tls);
     try (OldPd pd = OldPd.connect(options, List.of(address.split(",")))) {
-      boolean stopped = pd.reinstate();
+      boolean wasTakenOver = pd.reinstate();
       out.println(
-          stopped
+          wasTakenOver
               ? "takeover undone; the original PD members are electing a leader"
               : "nothing to undo: this PD's cluster has not been taken over");
-      return stopped ? 0 : 1;
+      return wasTakenOver ? 0 : 1;
     }
   }
 }

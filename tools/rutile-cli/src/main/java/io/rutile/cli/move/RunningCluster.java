@@ -24,10 +24,10 @@ final class RunningCluster {
 
   RunningCluster(PdHttp pd) {
     this.pd = pd;
-    this.stores = pd.json("/pd/api/v1/stores").path("stores");
+    this.stores = pd.getJson("/pd/api/v1/stores").path("stores");
   }
 
-  private static Store metaOf(JsonNode row) {
+  private static Store toStoreMeta(JsonNode row) {
     JsonNode meta = row.path("store");
     Store.Builder store =
         Store.newBuilder()
@@ -48,16 +48,16 @@ final class RunningCluster {
   /**
    * Returns what prevents Rutile stores from joining, one line per blocker.
    *
-   * @param advice receives the settings that new stores need
+   * @param requiredSettings receives the settings that new stores need
    */
-  List<String> blockers(@Nullable TlsIdentity tls, List<String> advice) {
+  List<String> blockers(@Nullable TlsIdentity tls, List<String> requiredSettings) {
     List<Store> metas = new ArrayList<>();
-    stores.forEach(row -> metas.add(metaOf(row)));
-    List<String> blockers = new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(advice));
+    stores.forEach(row -> metas.add(toStoreMeta(row)));
+    List<String> blockers = new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(requiredSettings));
     if (metas.isEmpty()) {
       blockers.add("PD has no registered stores");
     }
-    for (JsonNode rule : pd.json("/pd/api/v1/config/rules")) {
+    for (JsonNode rule : pd.getJson("/pd/api/v1/config/rules")) {
       if (rule.path("is_witness").asBoolean(false)) {
         blockers.add(
             "placement rule "
@@ -95,13 +95,13 @@ final class RunningCluster {
     long[] regions = new long[2];
     long[] leaders = new long[2];
     for (JsonNode row : stores) {
-      StoreProgram program = JoinCheck.describe(metaOf(row)).program();
+      StoreProgram program = JoinCheck.describe(toStoreMeta(row)).program();
       if (program == StoreProgram.TIFLASH) {
         continue;
       }
-      int side = program.isRutile() ? 0 : 1;
-      regions[side] += row.path("status").path("region_count").asLong(0);
-      leaders[side] += row.path("status").path("leader_count").asLong(0);
+      int index = program.isRutile() ? 0 : 1;
+      regions[index] += row.path("status").path("region_count").asLong(0);
+      leaders[index] += row.path("status").path("leader_count").asLong(0);
     }
     String moved =
         Texts.format(
@@ -115,11 +115,11 @@ final class RunningCluster {
    */
   private String removalProgress() {
     try {
-      JsonNode progress = pd.json("/pd/api/v1/stores/progress?action=removing");
+      JsonNode progress = pd.getJson("/pd/api/v1/stores/progress?action=removing");
       return Texts.format(
           "%nremoving stores: %.0f %% done, %.0f s left",
           100 * progress.path("progress").asDouble(0), progress.path("left_seconds").asDouble(0));
-    } catch (PdCtlException noneRemoving) {
+    } catch (PdCtlException e) {
       return "";
     }
   }

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /** Subcommands that manage access control. */
 final class AccessCommands {
   private static final String ACCESS = "/pd/api/v1/access";
-  private static final String KEYS =
+  private static final String KEY_SCOPE_OPTIONS =
       "[--keyspace=NAME] [--prefix=TEXT | --prefix-hex=HEX | --all-keys] [--force]";
 
   private AccessCommands() {}
@@ -25,12 +25,12 @@ final class AccessCommands {
             (pd, a) -> pd.get(ACCESS + "/servers"))
         .add(
             "access grant",
-            "<name> <cluster|admin|read-write|read|monitor> " + KEYS,
+            "<name> <cluster|admin|read-write|read|monitor> " + KEY_SCOPE_OPTIONS,
             "give a certificate name a role; read and read-write need a keyspace or prefix",
             AccessCommands::grant)
         .add(
             "access revoke",
-            "<name> " + KEYS,
+            "<name> " + KEY_SCOPE_OPTIONS,
             "remove one grant of a certificate name, or its whole rule",
             (pd, a) -> pd.post(ACCESS + "/revoke", rule(a)))
         .add(
@@ -59,12 +59,12 @@ final class AccessCommands {
     body.put("name", arguments.text(0));
     body.put("force", arguments.flag("force"));
     if (arguments.flag("keyspace")) {
-      body.put("keyspace", value(arguments, "keyspace"));
+      body.put("keyspace", requireNonEmptyOption(arguments, "keyspace"));
     }
     if (arguments.flag("prefix")) {
-      body.put("prefix_hex", Bytes.hex(value(arguments, "prefix").getBytes(UTF_8)));
+      body.put("prefix_hex", Bytes.hex(requireNonEmptyOption(arguments, "prefix").getBytes(UTF_8)));
     } else if (arguments.flag("prefix-hex")) {
-      body.put("prefix_hex", value(arguments, "prefix-hex"));
+      body.put("prefix_hex", requireNonEmptyOption(arguments, "prefix-hex"));
     } else if (arguments.flag("all-keys")) {
       body.put("prefix_hex", "");
     }
@@ -75,11 +75,11 @@ final class AccessCommands {
    * Returns an option's value and rejects an empty one, so that an unset shell variable does not
    * turn into a grant of every key.
    */
-  private static String value(Arguments arguments, String option) {
-    String value = arguments.option(option, "");
-    if (value.isEmpty()) {
+  private static String requireNonEmptyOption(Arguments arguments, String option) {
+    String requireNonEmptyOption = arguments.option(option, "");
+    if (requireNonEmptyOption.isEmpty()) {
       throw new PdCtlException("--" + option + " is empty; use --all-keys to mean every key");
     }
-    return value;
+    return requireNonEmptyOption;
   }
 }

@@ -3,7 +3,7 @@ package io.rutile.cli.pdctl;
 import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.RutileException;
-import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.flags.SecondsConverter;
 import io.rutile.cli.tikvctl.KeyText;
 import io.rutile.cli.tikvctl.TikvCtlException;
 import java.nio.charset.StandardCharsets;
@@ -34,14 +34,14 @@ final class Arguments {
         positional.add(word);
         continue;
       }
-      int equals = word.indexOf('=');
-      String name = word.substring(2, equals < 0 ? word.length() : equals);
+      int separator = word.indexOf('=');
+      String name = word.substring(2, separator < 0 ? word.length() : separator);
       Boolean takesValue = subcommand.options().get(name);
       if (takesValue == null) {
         throw new PdCtlException("unknown option --" + name + "\nusage: " + subcommand.usage());
       }
-      if (equals >= 0) {
-        options.put(name, word.substring(equals + 1));
+      if (separator >= 0) {
+        options.put(name, word.substring(separator + 1));
       } else if (takesValue && i + 1 < words.size()) {
         options.put(name, words.get(++i));
       } else if (takesValue) {
@@ -70,8 +70,8 @@ final class Arguments {
     return positional.get(index);
   }
 
-  String text(int index, String otherwise) {
-    return has(index) ? positional.get(index) : otherwise;
+  String text(int index, String defaultValue) {
+    return has(index) ? positional.get(index) : defaultValue;
   }
 
   long number(int index) {
@@ -89,7 +89,7 @@ final class Arguments {
   /** Reads a number of seconds, or a duration such as {@code 1h30m}. */
   static long seconds(String text) {
     try {
-      return isInteger(text) ? parse(text) : new Seconds().convert(text);
+      return isInteger(text) ? parse(text) : new SecondsConverter().convert(text);
     } catch (TypeConversionException e) {
       throw new PdCtlException(String.valueOf(e.getMessage()));
     }
@@ -121,12 +121,12 @@ final class Arguments {
     }
   }
 
-  List<String> from(int index) {
+  List<String> listFrom(int index) {
     return positional.subList(Math.min(index, positional.size()), positional.size());
   }
 
-  String option(String name, String otherwise) {
-    return options.getOrDefault(name, otherwise);
+  String option(String name, String defaultValue) {
+    return options.getOrDefault(name, defaultValue);
   }
 
   boolean flag(String name) {

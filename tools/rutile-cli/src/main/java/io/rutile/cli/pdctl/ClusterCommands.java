@@ -107,13 +107,13 @@ final class ClusterCommands {
                         + PdHttp.encode(a.text(0))
                         + "&value="
                         + PdHttp.encode(a.text(1, ""))))
-        .add("hot read", "[<store id>...]", "show read hotspots", (pd, a) -> hot(pd, a, "read"))
-        .add("hot write", "[<store id>...]", "show write hotspots", (pd, a) -> hot(pd, a, "write"))
+        .add("hot read", "[<store id>...]", "show read hotspots", (pd, a) -> showHotRegions(pd, a, "read"))
+        .add("hot write", "[<store id>...]", "show write hotspots", (pd, a) -> showHotRegions(pd, a, "write"))
         .add(
             "hot buckets",
             "[<region id>...]",
             "show hot buckets of regions",
-            (pd, a) -> pd.get(V1 + "/hotspot/buckets" + ids("region_id", a)))
+            (pd, a) -> pd.get(V1 + "/hotspot/buckets" + idQuery("region_id", a)))
         .add(
             "hot history",
             "<start time> <end time> [<key> <value>...]",
@@ -170,17 +170,17 @@ final class ClusterCommands {
             "<name> --update=key=value,...",
             "update a keyspace's configuration",
             (pd, a) ->
-                PdHttp.done(
+                PdHttp.formatSuccess(
                     pd.send(
                         "PATCH",
                         KEYSPACES + "/" + PdHttp.encode(a.text(0)) + "/config",
-                        Map.of("config", pairs(a.option("update", ""))))))
+                        Map.of("config", parsePairs(a.option("update", ""))))))
         .add(
             "keyspace update-state",
             "<name> <state>",
             "set a keyspace's state: enabled, disabled, archived or tombstone",
             (pd, a) ->
-                PdHttp.done(
+                PdHttp.formatSuccess(
                     pd.send(
                         "PUT",
                         KEYSPACES + "/" + PdHttp.encode(a.text(0)) + "/state",
@@ -190,7 +190,7 @@ final class ClusterCommands {
   private static String createKeyspace(PdHttp pd, Arguments arguments) {
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("name", arguments.text(0));
-    body.put("config", pairs(arguments.option("config", "")));
+    body.put("config", parsePairs(arguments.option("config", "")));
     if (!arguments.flag("id")) {
       return pd.post(KEYSPACES, body);
     }
@@ -198,7 +198,7 @@ final class ClusterCommands {
     return pd.post(KEYSPACES + "/id", body);
   }
 
-  private static Map<String, String> pairs(String text) {
+  private static Map<String, String> parsePairs(String text) {
     Map<String, String> pairs = new LinkedHashMap<>();
     for (String pair : text.split(",")) {
       int equals = pair.indexOf('=');
@@ -214,14 +214,14 @@ final class ClusterCommands {
     return "pong";
   }
 
-  private static String hot(PdHttp pd, Arguments arguments, String kind) {
-    return pd.get(V1 + "/hotspot/regions/" + kind + ids("store_id", arguments));
+  private static String showHotRegions(PdHttp pd, Arguments arguments, String kind) {
+    return pd.get(V1 + "/hotspot/regions/" + kind + idQuery("store_id", arguments));
   }
 
   /** Returns a query string that repeats {@code parameter} for each argument. */
-  private static String ids(String parameter, Arguments arguments) {
+  private static String idQuery(String parameter, Arguments arguments) {
     StringBuilder query = new StringBuilder();
-    for (String id : arguments.from(0)) {
+    for (String id : arguments.listFrom(0)) {
       query.append(query.isEmpty() ? '?' : '&').append(parameter).append('=');
       query.append(Arguments.parse(id));
     }
@@ -237,15 +237,15 @@ final class ClusterCommands {
     request.put("end_time", Arguments.epochMillis(arguments.text(1)));
     for (int i = 2; i < arguments.count(); i += 2) {
       String key = arguments.text(i);
-      String list =
+      String field =
           switch (key) {
             case "hot_region_type" -> key;
             case "region_id", "store_id", "peer_id", "is_leader", "is_learner" -> key + "s";
             default -> throw arguments.usageError();
           };
-      request.put(list, List.of(arguments.text(i + 1).split(",")));
+      request.put(field, List.of(arguments.text(i + 1).split(",")));
     }
-    return PdHttp.indented(pd.send("GET", V1 + "/hotspot/regions/history", request));
+    return PdHttp.prettyPrint(pd.send("GET", V1 + "/hotspot/regions/history", request));
   }
 
   private static String tso(long timestamp) {

@@ -76,7 +76,7 @@ final class ConfigCommands {
   }
 
   private static String show(PdHttp pd, Arguments arguments) {
-    return PdHttp.indented(
+    return PdHttp.prettyPrint(
         Texts.format(
             "{\"schedule\": %s, \"replication\": %s}",
             pd.get(CONFIG + "/schedule"), pd.get(CONFIG + "/replicate")));

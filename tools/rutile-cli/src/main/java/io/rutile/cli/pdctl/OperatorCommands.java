@@ -94,7 +94,7 @@ final class OperatorCommands {
   }
 
   private static String transferRegion(PdHttp pd, Arguments arguments) {
-    List<Long> stores = arguments.from(1).stream().map(Arguments::parse).toList();
+    List<Long> stores = arguments.listFrom(1).stream().map(Arguments::parse).toList();
     if (stores.isEmpty()) {
       throw arguments.usageError();
     }

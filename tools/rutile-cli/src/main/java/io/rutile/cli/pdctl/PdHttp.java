@@ -48,16 +48,16 @@ public final class PdHttp implements AutoCloseable {
 
   /** Sends a GET and returns the response as indented JSON. */
   String get(String path) {
-    return indented(send("GET", path, null));
+    return prettyPrint(send("GET", path, null));
   }
 
   /** Like {@link #get}, but served by the member itself, so it works while PD has no leader. */
   String getFromMember(String path) {
-    return indented(exchange("GET", path, null, true));
+    return prettyPrint(exchange("GET", path, null, true));
   }
 
   /** Sends a GET and parses the response. */
-  public JsonNode json(String path) {
+  public JsonNode getJson(String path) {
     return JsonMapper.shared().readTree(send("GET", path, null));
   }
 
@@ -65,7 +65,7 @@ public final class PdHttp implements AutoCloseable {
    * @param body the request body, which is serialized as JSON
    */
   public String post(String path, Object body) {
-    return done(send("POST", path, body));
+    return formatSuccess(send("POST", path, body));
   }
 
   /**
@@ -80,10 +80,10 @@ public final class PdHttp implements AutoCloseable {
   }
 
   public String delete(String path) {
-    return done(send("DELETE", path, null));
+    return formatSuccess(send("DELETE", path, null));
   }
 
-  static String indented(String json) {
+  static String prettyPrint(String json) {
     if (json.startsWith("{\n") || json.startsWith("[\n")) {
       return json.strip(); // PD already indents most responses.
     }
@@ -95,10 +95,10 @@ public final class PdHttp implements AutoCloseable {
   }
 
   /** Formats PD's response to a change, usually a JSON string, as a success message. */
-  static String done(String response) {
+  static String formatSuccess(String response) {
     try {
       JsonNode node = JsonMapper.shared().readTree(response);
-      return node.isString() ? "Success! " + node.asString() : indented(response);
+      return node.isString() ? "Success! " + node.asString() : prettyPrint(response);
     } catch (JacksonException e) {
       return "Success!";
     }

@@ -65,18 +65,18 @@ final class RegionCommands {
             "region topread",
             "[byte|query] [<limit>] [--jq=QUERY]",
             "show the regions with the highest read flow",
-            (pd, a) -> traffic(pd, a, "read"))
+            (pd, a) -> showTopFlow(pd, a, "read"))
         .add(
             "region topwrite",
             "[byte|query] [<limit>] [--jq=QUERY]",
             "show the regions with the highest write flow",
-            (pd, a) -> traffic(pd, a, "write"));
-    for (String by : new String[] {"confver", "version", "size", "keys", "cpu"}) {
+            (pd, a) -> showTopFlow(pd, a, "write"));
+    for (String metric : new String[] {"confver", "version", "size", "keys", "cpu"}) {
       table.add(
-          "region top" + by,
+          "region top" + metric,
           "[<limit>] [--jq=QUERY]",
-          "show the top regions by " + by,
-          (pd, a) -> pd.get(REGIONS + "/" + by + "?limit=" + a.text(0, "16")));
+          "show the top regions by " + metric,
+          (pd, a) -> pd.get(REGIONS + "/" + metric + "?limit=" + a.text(0, "16")));
     }
   }
 
@@ -85,28 +85,28 @@ final class RegionCommands {
   }
 
   private static String scan(PdHttp pd) {
-    StringBuilder all = new StringBuilder();
+    StringBuilder output = new StringBuilder();
     String start = "";
     do {
       String path = REGIONS + "/key?format=hex&key=" + start + "&limit=" + SCAN_LIMIT;
-      JsonNode batch = pd.json(path);
-      all.append(all.isEmpty() ? "" : "\n").append(PdHttp.indented(batch.toString()));
+      JsonNode batch = pd.getJson(path);
+      output.append(output.isEmpty() ? "" : "\n").append(PdHttp.prettyPrint(batch.toString()));
       JsonNode regions = batch.path("regions");
       start = regions.isEmpty() ? "" : regions.get(regions.size() - 1).path("end_key").asString("");
     } while (!start.isEmpty());
-    return all.toString();
+    return output.toString();
   }
 
-  private static String traffic(PdHttp pd, Arguments arguments, String direction) {
-    boolean named = arguments.has(0) && !Character.isDigit(arguments.text(0).charAt(0));
-    String by = named ? arguments.text(0) : "byte";
+  private static String showTopFlow(PdHttp pd, Arguments arguments, String direction) {
+    boolean hasMetric = arguments.has(0) && !Character.isDigit(arguments.text(0).charAt(0));
+    String metric = hasMetric ? arguments.text(0) : "byte";
     String path =
-        switch (by) {
+        switch (metric) {
           case "byte" -> direction + "flow";
           case "query" -> direction + "query";
           default -> throw arguments.usageError();
         };
-    return pd.get(REGIONS + "/" + path + "?limit=" + arguments.text(named ? 1 : 0, "16"));
+    return pd.get(REGIONS + "/" + path + "?limit=" + arguments.text(hasMetric ? 1 : 0, "16"));
   }
 
   private static String hex(Arguments arguments, String key) {

@@ -71,13 +71,13 @@ final class SchedulerCommands {
   private static String config(PdHttp pd, Arguments arguments) {
     String path = SETTINGS + "/" + PdHttp.encode(arguments.text(0));
     String action = arguments.text(1, "list");
-    int wanted =
+    int expectedCount =
         switch (action) {
           case "list", "show" -> Math.min(arguments.count(), 2);
           case "set" -> 4;
           default -> 3;
         };
-    if (arguments.count() != wanted) {
+    if (arguments.count() != expectedCount) {
       throw arguments.usageError();
     }
     return switch (action) {

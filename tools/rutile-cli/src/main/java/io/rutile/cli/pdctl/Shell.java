@@ -93,8 +93,8 @@ final class Shell {
     List<String> before = line.words().subList(0, line.wordIndex());
     String prefix = before.isEmpty() ? "" : String.join(" ", before) + " ";
     for (Subcommand subcommand : table.subcommands()) {
-      if (subcommand.words().startsWith(prefix)) {
-        String next = subcommand.words().substring(prefix.length()).split(" ")[0];
+      if (subcommand.name().startsWith(prefix)) {
+        String next = subcommand.name().substring(prefix.length()).split(" ")[0];
         if (candidates.stream().noneMatch(candidate -> candidate.value().equals(next))) {
           candidates.add(new Candidate(next));
         }

@@ -33,12 +33,12 @@ final class StoreCommands {
             "store delete addr",
             "<address> [--force]",
             "take the store at an address offline and move its regions to other stores",
-            (pd, a) -> delete(pd, idOf(pd, a.text(0)), a))
+            (pd, a) -> delete(pd, storeIdByAddress(pd, a.text(0)), a))
         .add(
             "store addr",
             "<address>",
             "show the store at an address",
-            (pd, a) -> pd.get(STORE + "/" + idOf(pd, a.text(0))))
+            (pd, a) -> pd.get(STORE + "/" + storeIdByAddress(pd, a.text(0))))
         .add(
             "store check",
             "up|offline|tombstone|disconnected|down",
@@ -59,7 +59,7 @@ final class StoreCommands {
             "<id> <key>",
             "delete a store's label",
             (pd, a) ->
-                PdHttp.done(pd.send("DELETE", STORE + "/" + a.number(0) + "/label", a.text(1))))
+                PdHttp.formatSuccess(pd.send("DELETE", STORE + "/" + a.number(0) + "/label", a.text(1))))
         .add(
             "store weight",
             "<id> <leader> <region>",
@@ -127,8 +127,8 @@ final class StoreCommands {
     return pd.post(STORE + "/" + arguments.number(0) + "/label" + force, labels);
   }
 
-  private static long idOf(PdHttp pd, String address) {
-    for (JsonNode store : pd.json(STORES).path("stores")) {
+  private static long storeIdByAddress(PdHttp pd, String address) {
+    for (JsonNode store : pd.getJson(STORES).path("stores")) {
       if (store.path("store").path("address").asString("").equals(address)) {
         return store.path("store").path("id").asLong();
       }

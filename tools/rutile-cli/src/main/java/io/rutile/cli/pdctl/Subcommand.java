@@ -8,13 +8,13 @@ import java.util.regex.Pattern;
 /**
  * A pd-ctl subcommand.
  *
- * @param words the subcommand's name, for example {@code store weight}
+ * @param name the subcommand's name, for example {@code store weight}
  * @param arguments the argument syntax: {@code <name>} for one argument, {@code <name>...} for any
  *     number, {@code --name=VALUE} or {@code --name} for an option, and {@code [...]} around
  *     optional parts. The help shows it, and {@link Arguments} validates the input against it.
  * @param help a one-line description
  */
-record Subcommand(String words, String arguments, String help, Action action) {
+record Subcommand(String name, String arguments, String help, Action action) {
   private static final Pattern OPTION = Pattern.compile("--([a-z_-]+)(=[^\\s\\]]+)?");
   private static final Pattern PLACEHOLDER = Pattern.compile("<[^>]*>");
 
@@ -25,15 +25,15 @@ record Subcommand(String words, String arguments, String help, Action action) {
   }
 
   String usage() {
-    return arguments.isEmpty() ? words : words + " " + arguments;
+    return arguments.isEmpty() ? name : name + " " + arguments;
   }
 
   /** Maps the name of each option to whether it takes a value. */
   Map<String, Boolean> options() {
     Map<String, Boolean> options = new TreeMap<>();
-    Matcher found = OPTION.matcher(arguments);
-    while (found.find()) {
-      options.put(found.group(1), found.group(2) != null);
+    Matcher matcher = OPTION.matcher(arguments);
+    while (matcher.find()) {
+      options.put(matcher.group(1), matcher.group(2) != null);
     }
     return options;
   }

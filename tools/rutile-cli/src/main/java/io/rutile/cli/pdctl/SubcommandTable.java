@@ -1,6 +1,6 @@
 package io.rutile.cli.pdctl;
 
-import io.rutile.base.config.Nearest;
+import io.rutile.base.config.SpellingSuggestions;
 import io.rutile.base.text.Texts;
 import java.util.Collection;
 import java.util.List;
@@ -29,9 +29,9 @@ final class SubcommandTable {
     return table;
   }
 
-  SubcommandTable add(String words, String arguments, String help, Subcommand.Action action) {
-    if (subcommands.putIfAbsent(words, new Subcommand(words, arguments, help, action)) != null) {
-      throw new IllegalArgumentException("duplicate subcommand " + words);
+  SubcommandTable add(String name, String arguments, String help, Subcommand.Action action) {
+    if (subcommands.putIfAbsent(name, new Subcommand(name, arguments, help, action)) != null) {
+      throw new IllegalArgumentException("duplicate subcommand " + name);
     }
     return this;
   }
@@ -58,18 +58,18 @@ final class SubcommandTable {
     throw new PdCtlException(
         words.isEmpty()
             ? "no subcommand given\n" + help("")
-            : "unknown subcommand " + String.join(" ", words) + "; " + advice(words));
+            : "unknown subcommand " + String.join(" ", words) + "; " + suggest(words));
   }
 
   /** Suggests the closest subcommand, or else points to the help. */
-  private String advice(List<String> words) {
+  private String suggest(List<String> words) {
     for (int length = words.size(); length > 0; length--) {
       String typed = String.join(" ", words.subList(0, length));
       Set<String> known = prefixes(length);
       if (known.contains(typed)) {
         return "see pd-ctl help " + words.getFirst();
       }
-      String suggestion = Nearest.to(typed, known);
+      String suggestion = SpellingSuggestions.closestMatch(typed, known);
       if (suggestion != null) {
         return "did you mean " + suggestion + "?";
       }
@@ -94,13 +94,13 @@ final class SubcommandTable {
    * Returns the help for the subcommands that begin with {@code first}, or for all if none does.
    */
   String help(String first) {
-    List<Subcommand> wanted =
+    List<Subcommand> matching =
         subcommands.values().stream()
             .filter(subcommand ->
-                subcommand.words().equals(first) || subcommand.words().startsWith(first + " "))
+                subcommand.name().equals(first) || subcommand.name().startsWith(first + " "))
             .toList();
     StringBuilder text = new StringBuilder();
-    for (Subcommand subcommand : wanted.isEmpty() ? subcommands.values() : wanted) {
+    for (Subcommand subcommand : matching.isEmpty() ? subcommands.values() : matching) {
       text.append(Texts.format("  %-70s %s%n", subcommand.usage(), subcommand.help()));
     }
     return text.toString().stripTrailing();

@@ -18,7 +18,7 @@ final class UnsafeCommands {
             "unsafe remove-failed-stores",
             "<id>[,<id>...] | --auto-detect [--dry-run] [--timeout=SECONDS]",
             "recover regions that lost their quorum on the given stores; may lose data",
-            UnsafeCommands::begin)
+            UnsafeCommands::removeFailedStores)
         .add(
             "unsafe remove-failed-stores show",
             "",
@@ -26,7 +26,7 @@ final class UnsafeCommands {
             (pd, a) -> pd.get(FAILED_STORES + "/show"));
   }
 
-  private static String begin(PdHttp pd, Arguments arguments) {
+  private static String removeFailedStores(PdHttp pd, Arguments arguments) {
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("timeout", Arguments.seconds(arguments.option("timeout", TIMEOUT_SECONDS)));
     if (arguments.flag("auto-detect")) {

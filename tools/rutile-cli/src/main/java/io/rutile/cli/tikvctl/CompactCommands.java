@@ -22,7 +22,7 @@ final class CompactCommands {
   private CompactCommands() {}
 
   /** The key range and options of a compaction. */
-  static final class Range {
+  static final class CompactOptions {
     @Option(
         names = {"-d", "--db"},
         defaultValue = "kv",
@@ -72,7 +72,7 @@ final class CompactCommands {
       }
       return CompactRequest.newBuilder()
           .setDb(DB.KV)
-          .setCf(EngineKeys.family(cfName).wireName())
+          .setCf(EngineKeys.parseCf(cfName).wireName())
           .setFromKey(unsafeWrap(KeyText.unescape(from)))
           .setToKey(unsafeWrap(KeyText.unescape(to)))
           .setThreads(threads)
@@ -92,7 +92,7 @@ final class CompactCommands {
     }
   }
 
-  private static String done(String store, CompactRequest range) {
+  private static String successMessage(String store, CompactRequest range) {
     return "store:\""
         + store
         + "\" compact db:Kv cf:"
@@ -112,7 +112,7 @@ final class CompactCommands {
   static final class Compact implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
-    @Mixin Range range;
+    @Mixin CompactOptions range;
 
     @Option(
         names = {"-r", "--region"},
@@ -122,15 +122,15 @@ final class CompactCommands {
 
     @Override
     public Integer call() {
-      return ctl.withView(store -> {
-        CompactRequest request = region == null ? range.request() : within(store, region);
+      return ctl.withAnyStore(store -> {
+        CompactRequest request = region == null ? range.request() : regionRequest(store, region);
         store.compact(request);
         String host = ctl.connection.host;
-        ctl.print(done(host == null ? "local" : host, request));
+        ctl.print(successMessage(host == null ? "local" : host, request));
       });
     }
 
-    private CompactRequest within(StoreView store, long id) {
+    private CompactRequest regionRequest(StoreView store, long id) {
       Region bounds = store.meta(id);
       return range.request().toBuilder()
           .setFromKey(unsafeWrap(DataKeys.of(bounds.getStartKey().toByteArray())))
@@ -148,7 +148,7 @@ final class CompactCommands {
   static final class CompactCluster implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
-    @Mixin Range range;
+    @Mixin CompactOptions range;
 
     @Override
     public Integer call() {
@@ -158,7 +158,7 @@ final class CompactCommands {
       return ctl.withChannels(channels -> {
         for (Store store : cluster.stores()) {
           new RemoteStore(new DebugClient(channels, cluster.id(), store)).compact(request);
-          ctl.print(done(store.getAddress(), request));
+          ctl.print(successMessage(store.getAddress(), request));
         }
         return 0;
       });

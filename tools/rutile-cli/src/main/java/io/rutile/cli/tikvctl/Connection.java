@@ -45,18 +45,18 @@ final class Connection {
   /**
    * Runs {@code work} with a channel pool, then closes the pool.
    *
-   * @param otherwise supplies the certificates if no flag names any; null means plaintext
+   * @param defaultTls supplies the certificates if no flag names any; null means plaintext
    */
-  <T> T with(Supplier<@Nullable TlsFiles> otherwise, Function<ChannelPool, T> work) {
-    TlsFiles files = given();
-    files = files == null ? otherwise.get() : files;
+  <T> T withChannels(Supplier<@Nullable TlsFiles> defaultTls, Function<ChannelPool, T> work) {
+    TlsFiles files = tlsFromFlags();
+    files = files == null ? defaultTls.get() : files;
     try (TlsIdentity tls = files == null ? null : TlsIdentity.load(files);
         ChannelPool channels = new ChannelPool(ChannelOptions.of(tls))) {
       return work.apply(channels);
     }
   }
 
-  private @Nullable TlsFiles given() {
+  private @Nullable TlsFiles tlsFromFlags() {
     if (ca == null && cert == null && key == null) {
       return null;
     }

@@ -38,11 +38,11 @@ final class DataCommands {
 
     @Override
     public Integer call() {
-      return ctl.withView(store -> {
+      return ctl.withAnyStore(store -> {
         for (long id : region == null ? store.regions() : List.of(region)) {
           ctl.print("region id: " + id);
           for (String name : cfNames) {
-            long bytes = store.size(id, EngineKeys.family(name));
+            long bytes = store.size(id, EngineKeys.parseCf(name));
             ctl.print("cf " + name + " region size: " + bytes + " B");
           }
         }
@@ -63,7 +63,7 @@ final class DataCommands {
         defaultValue = "default",
         paramLabel = "CF",
         description = "Column family (default: ${DEFAULT-VALUE})")
-    String family;
+    String cfName;
 
     @Option(
         names = {"-k", "--key"},
@@ -74,11 +74,11 @@ final class DataCommands {
 
     @Override
     public Integer call() {
-      Cf cf = EngineKeys.family(family);
-      return ctl.withView(store -> {
+      Cf cf = EngineKeys.parseCf(cfName);
+      return ctl.withAnyStore(store -> {
         byte[] value = store.get(cf, KeyText.unescape(key));
         if (value == null) {
-          throw new TikvCtlException("key not found in column family " + family);
+          throw new TikvCtlException("key not found in column family " + cfName);
         }
         ctl.print("value: " + KeyText.escape(value));
       });
@@ -119,18 +119,18 @@ final class DataCommands {
         defaultValue = "default",
         paramLabel = "CF",
         description = "Column family (default: ${DEFAULT-VALUE})")
-    String family;
+    String cfName;
 
     @Override
     public Integer call() {
-      Cf cf = EngineKeys.family(family);
+      Cf cf = EngineKeys.parseCf(cfName);
       byte[] lower = KeyText.unescape(from);
       byte[] upper = KeyText.unescape(to);
-      return ctl.withStore(store -> {
-        int seen = 0;
+      return ctl.withLocalStore(store -> {
+        int scanned = 0;
         try (EngineIterator it = store.engine().iterator(cf, lower, upper, ReadOptions.DEFAULT)) {
-          for (it.seekToFirst(); it.valid() && seen < limit; it.next()) {
-            seen++;
+          for (it.seekToFirst(); it.valid() && scanned < limit; it.next()) {
+            scanned++;
             ctl.print(
                 "key: \""
                     + KeyText.escape(it.key())
@@ -139,7 +139,7 @@ final class DataCommands {
                     + "\"");
           }
         }
-        ctl.print("Total scanned keys: " + seen);
+        ctl.print("Total scanned keys: " + scanned);
       });
     }
   }

@@ -37,10 +37,10 @@ final class DiffCommand implements Callable<Integer> {
   long id;
 
   @ArgGroup(multiplicity = "1")
-  Other other = new Other();
+  OtherStore other = new OtherStore();
 
   /** The store to compare with. */
-  static final class Other {
+  static final class OtherStore {
     @Option(
         names = "--to-host",
         paramLabel = "HOST:PORT",
@@ -58,16 +58,16 @@ final class DiffCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ctl.withView(here -> {
+    ctl.withAnyStore(thisStore -> {
       String host = other.host;
       if (host == null) {
         Map<String, String> items = Map.of("storage.data-dir", String.valueOf(other.dataDir));
-        try (LocalStore there = LocalStore.open(TikvConfig.load(null, items, Machine.here()))) {
-          compare(here, there);
+        try (LocalStore otherStore = LocalStore.open(TikvConfig.load(null, items, Machine.here()))) {
+          compare(thisStore, otherStore);
         }
       } else {
         ctl.withChannels(channels -> {
-          compare(here, new RemoteStore(new DebugClient(channels, host)));
+          compare(thisStore, new RemoteStore(new DebugClient(channels, host)));
           return 0;
         });
       }
@@ -76,46 +76,46 @@ final class DiffCommand implements Callable<Integer> {
     return differing == 0 ? 0 : 1;
   }
 
-  private void compare(StoreView here, StoreView there) {
-    Region region = here.meta(id);
-    Keys one = new Keys(here, region);
-    Keys two = new Keys(there, region);
-    while (one.peek() != null || two.peek() != null) {
-      Entry left = one.peek();
-      Entry right = two.peek();
-      int order = left == null ? 1 : right == null ? -1 : Bytes.compare(left.key(), right.key());
-      if (order == 0 && left != null && right != null && !left.info().equals(right.info())) {
+  private void compare(StoreView thisStore, StoreView otherStore) {
+    Region region = thisStore.meta(id);
+    KeyCursor leftKeys = new KeyCursor(thisStore, region);
+    KeyCursor rightKeys = new KeyCursor(otherStore, region);
+    while (leftKeys.peek() != null || rightKeys.peek() != null) {
+      Entry left = leftKeys.peek();
+      Entry right = rightKeys.peek();
+      int cmp = left == null ? 1 : right == null ? -1 : Bytes.compare(left.key(), right.key());
+      if (cmp == 0 && left != null && right != null && !left.info().equals(right.info())) {
         report(left.key(), "differs");
-      } else if (order < 0 && left != null) {
+      } else if (cmp < 0 && left != null) {
         report(left.key(), "only in this store");
-      } else if (order > 0 && right != null) {
+      } else if (cmp > 0 && right != null) {
         report(right.key(), "only in the other store");
       }
-      if (order <= 0) {
-        one.next();
+      if (cmp <= 0) {
+        leftKeys.next();
       }
-      if (order >= 0) {
-        two.next();
+      if (cmp >= 0) {
+        rightKeys.next();
       }
     }
   }
 
-  private void report(byte[] key, String what) {
+  private void report(byte[] key, String description) {
     differing++;
-    ctl.print("key: " + KeyText.escape(key) + " " + what);
+    ctl.print("key: " + KeyText.escape(key) + " " + description);
   }
 
   private record Entry(byte[] key, MvccInfo info) {}
 
   /** A paging cursor over a region's keys in one store. */
-  private static final class Keys {
+  private static final class KeyCursor {
     private final StoreView store;
     private final byte[] end;
     private final ArrayDeque<Entry> page = new ArrayDeque<>();
     private byte[] from;
-    private boolean last;
+    private boolean exhausted;
 
-    Keys(StoreView store, Region region) {
+    KeyCursor(StoreView store, Region region) {
       this.store = store;
       this.from = DataKeys.of(region.getStartKey().toByteArray());
       // A running store accepts only data keys as bounds, and the end of the data range is not one.
@@ -126,9 +126,9 @@ final class DiffCommand implements Callable<Integer> {
     }
 
     @Nullable Entry peek() {
-      if (page.isEmpty() && !last) {
+      if (page.isEmpty() && !exhausted) {
         store.scan(from, end, PAGE_KEYS, (key, info) -> page.add(new Entry(key, info)));
-        last = page.size() < PAGE_KEYS;
+        exhausted = page.size() < PAGE_KEYS;
         if (!page.isEmpty()) {
           from = Bytes.next(KeyCodec.appendTimestamp(page.getLast().key(), 0));
         }

@@ -34,17 +34,17 @@ final class EngineKeys {
   /**
    * Unescapes a key that must have the data prefix.
    *
-   * @param what the option's name, for the error message
+   * @param optionName the option's name, for the error message
    */
-  static byte[] required(String what, String text) {
+  static byte[] parseDataKey(String optionName, String text) {
     byte[] key = KeyText.unescape(text);
     if (key.length == 0 || key[0] != DataKeys.PREFIX) {
-      throw new TikvCtlException(what + " must start with the data key prefix \"z\"");
+      throw new TikvCtlException(optionName + " must start with the data key prefix \"z\"");
     }
     return key;
   }
 
-  static Cf family(String name) {
+  static Cf parseCf(String name) {
     return Cf.ofWireName(name)
         .orElseThrow(() -> new TikvCtlException("unknown column family " + name));
   }

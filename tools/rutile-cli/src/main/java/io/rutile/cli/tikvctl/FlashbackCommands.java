@@ -70,7 +70,7 @@ final class FlashbackCommands {
             Leaders leaders = new Leaders(pd, channels);
             new FlashbackRun(
                     leaders, new FlashbackGcHold(pd, Clock.system()), version, flags(), ctl::print)
-                .run(() -> ids == null ? span(leaders) : listed(pd, ids));
+                .run(() -> ids == null ? regionAlignedRanges(leaders) : selectedRegionRanges(pd, ids));
             return 0;
           }));
     }
@@ -86,12 +86,12 @@ final class FlashbackCommands {
       return (regions + keyFlag(" --start", start) + keyFlag(" --end", end)).strip();
     }
 
-    private KeyRange given() {
-      KeyRange given = new KeyRange(KeyText.ofHex(start), KeyText.ofHex(end));
-      if (given.isEmpty()) {
+    private KeyRange requestedRange() {
+      KeyRange range = new KeyRange(KeyText.ofHex(start), KeyText.ofHex(end));
+      if (range.isEmpty()) {
         throw new TikvCtlException("--start must be before --end");
       }
-      return given;
+      return range;
     }
 
     private static String keyFlag(String name, String hex) {
@@ -102,10 +102,10 @@ final class FlashbackCommands {
      * Returns the given range, widened to whole regions. The result also covers any hole in PD's
      * region map.
      */
-    private List<KeyRange> span(Leaders leaders) {
+    private List<KeyRange> regionAlignedRanges(Leaders leaders) {
       List<Region> regions = new ArrayList<>();
       leaders.forEach(
-          given(),
+          requestedRange(),
           (_, slice) -> {
             regions.add(slice.region());
             return Optional.empty();
@@ -120,26 +120,26 @@ final class FlashbackCommands {
      * Returns the ranges of the listed regions that overlap the requested range, with adjacent
      * ranges merged.
      */
-    private List<KeyRange> listed(PdClient pd, Set<Long> ids) {
+    private List<KeyRange> selectedRegionRanges(PdClient pd, Set<Long> ids) {
       List<KeyRange> sorted =
           ids.stream()
               .map(id -> RegionLeader.region(pd, id).region())
               .map(region ->
                   new KeyRange(
                       region.getStartKey().toByteArray(), region.getEndKey().toByteArray()))
-              .filter(given()::overlaps)
+              .filter(requestedRange()::overlaps)
               .sorted(Comparator.comparing(KeyRange::start, Bytes.ORDER))
               .toList();
       if (sorted.isEmpty()) {
         throw new TikvCtlException("none of the regions overlaps the key range");
       }
-      List<KeyRange> joined = new ArrayList<>();
+      List<KeyRange> merged = new ArrayList<>();
       for (KeyRange range : sorted) {
         boolean adjacent =
-            !joined.isEmpty() && Arrays.equals(joined.getLast().end(), range.start());
-        joined.add(adjacent ? new KeyRange(joined.removeLast().start(), range.end()) : range);
+            !merged.isEmpty() && Arrays.equals(merged.getLast().end(), range.start());
+        merged.add(adjacent ? new KeyRange(merged.removeLast().start(), range.end()) : range);
       }
-      return joined;
+      return merged;
     }
   }
 
@@ -164,12 +164,12 @@ final class FlashbackCommands {
 
     @Override
     public Integer call() {
-      Flashback all = new Flashback();
-      all.ctl = ctl;
-      all.version = version;
-      all.start = "";
-      all.end = "";
-      return all.call();
+      Flashback flashback = new Flashback();
+      flashback.ctl = ctl;
+      flashback.version = version;
+      flashback.start = "";
+      flashback.end = "";
+      return flashback.call();
     }
   }
 }

@@ -63,7 +63,7 @@ final class FlashbackLocks {
       byte[] last = page.getLocksList().getLast().getKey().toByteArray();
       page = scan(store, slice, ByteString.copyFrom(Bytes.next(last)));
     }
-    return refusal(page);
+    return retryReason(page);
   }
 
   private static boolean mayBeCommitted(LockInfo lock) {
@@ -94,7 +94,7 @@ final class FlashbackLocks {
     return store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.TIMEOUT).kvScanLock(request));
   }
 
-  private static Optional<String> refusal(ScanLockResponse page) {
+  private static Optional<String> retryReason(ScanLockResponse page) {
     if (page.hasRegionError() && !page.getRegionError().hasFlashbackInProgress()) {
       return Optional.of(page.getRegionError().getMessage());
     }

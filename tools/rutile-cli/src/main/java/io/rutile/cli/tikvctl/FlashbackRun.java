@@ -49,8 +49,8 @@ record FlashbackRun(
           "timestamp " + Long.toUnsignedString(version) + " is in the future");
     }
     FlashbackJob job = FlashbackJob.load(leaders.pd()).orElse(null);
-    List<KeyRange> closed = job == null ? List.of() : stillClosed(job.ranges());
-    if (job != null && resumes(job, closed)) {
+    List<KeyRange> closed = job == null ? List.of() : findClosedRanges(job.ranges());
+    if (job != null && shouldResume(job, closed)) {
       complete(job, job.isPrepared() ? closed : job.ranges());
     } else {
       FlashbackJob newJob = begin(selection.get());
@@ -65,11 +65,11 @@ record FlashbackRun(
    * @throws TikvCtlException if this flashback has already finished, GC has overtaken the job, or
    *     the job is a different, unfinished flashback
    */
-  private boolean resumes(FlashbackJob job, List<KeyRange> closed) {
-    boolean same = job.version() == version && job.flags().equals(flags);
+  private boolean shouldResume(FlashbackJob job, List<KeyRange> closed) {
+    boolean sameFlashback = job.version() == version && job.flags().equals(flags);
     if (closed.isEmpty()) {
       drop(job);
-      if (same && job.isPrepared()) {
+      if (sameFlashback && job.isPrepared()) {
         throw new TikvCtlException(
             "this flashback has already finished; run it again only to undo the writes made since");
       }
@@ -82,7 +82,7 @@ record FlashbackRun(
               + job.command()
               + ", whose keys may be partly restored; flash them back to the present to reopen their regions, and restore a backup");
     }
-    if (!same) {
+    if (!sameFlashback) {
       throw new TikvCtlException(
           "another flashback is unfinished; resume it with: " + job.command());
     }
@@ -129,14 +129,14 @@ record FlashbackRun(
     job.delete(leaders.pd());
   }
 
-  private List<KeyRange> stillClosed(List<KeyRange> ranges) {
+  private List<KeyRange> findClosedRanges(List<KeyRange> ranges) {
     List<KeyRange> closed = new ArrayList<>();
     forEachRegion(
         ranges,
         (store, slice) -> {
           Error error = probe(store, slice);
           if (!error.hasFlashbackInProgress()) {
-            return refusal(error, "");
+            return retryReason(error, "");
           }
           closed.add(new KeyRange(slice.start().toByteArray(), slice.end().toByteArray()));
           return Optional.empty();
@@ -213,7 +213,7 @@ record FlashbackRun(
             .build();
     PrepareFlashbackToVersionResponse response =
         store.tikv(tikv -> tikv.kvPrepareFlashbackToVersion(request));
-    return refusal(response.getRegionError(), response.getError());
+    return retryReason(response.getRegionError(), response.getError());
   }
 
   private Optional<String> finish(DebugClient store, Slice slice, long startTs, long commitTs) {
@@ -231,17 +231,17 @@ record FlashbackRun(
     // If the region reports "not prepared" and is open, an earlier attempt succeeded and its
     // response was lost.
     Error error = response.getRegionError();
-    Optional<String> refusal =
-        refusal(error.hasFlashbackNotPrepared() ? probe(store, slice) : error, response.getError());
-    if (refusal.isEmpty()) {
+    Optional<String> retryReason =
+        retryReason(error.hasFlashbackNotPrepared() ? probe(store, slice) : error, response.getError());
+    if (retryReason.isEmpty()) {
       out.accept("region " + slice.region().getId() + " flashed back to " + version);
     }
-    return refusal;
+    return retryReason;
   }
 
-  private static Optional<String> refusal(Error region, String text) {
-    return text.isEmpty() && region.equals(Error.getDefaultInstance())
+  private static Optional<String> retryReason(Error regionError, String text) {
+    return text.isEmpty() && regionError.equals(Error.getDefaultInstance())
         ? Optional.empty()
-        : Optional.of(region.getMessage() + text);
+        : Optional.of(regionError.getMessage() + text);
   }
 }

@@ -23,7 +23,7 @@ final class IdentityCommands {
 
     @Override
     public Integer call() {
-      return ctl.withStore(store -> {
+      return ctl.withLocalStore(store -> {
         Map<Long, String> bad = store.records().badRegions();
         bad.forEach((id, reason) -> ctl.print(id + ": " + reason));
         if (bad.isEmpty()) {
@@ -47,7 +47,7 @@ final class IdentityCommands {
     public Integer call() {
       Map<Path, String> corrupt =
           FileCheck.corruptFiles(
-              ctl.loaded().engineDir(), FileEncryption.engineKeys(ctl.loaded(), Clock.system()));
+              ctl.requireConfig().engineDir(), FileEncryption.engineKeys(ctl.requireConfig(), Clock.system()));
       corrupt.forEach((file, reason) -> ctl.print(file + ": " + reason));
       ctl.print(
           corrupt.isEmpty()
@@ -71,7 +71,7 @@ final class IdentityCommands {
 
     @Override
     public Integer call() {
-      return ctl.withView(
+      return ctl.withAnyStore(
           store -> ctl.print("cluster-id: " + Long.toUnsignedString(store.clusterId())));
     }
   }
@@ -86,7 +86,7 @@ final class IdentityCommands {
 
     @Override
     public Integer call() {
-      return ctl.withView(store -> {
+      return ctl.withAnyStore(store -> {
         ctl.print("store id: " + store.storeId());
         ctl.print("api version: " + store.apiVersion());
       });

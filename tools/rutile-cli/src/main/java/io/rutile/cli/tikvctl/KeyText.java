@@ -51,14 +51,14 @@ public final class KeyText {
   public static byte[] unescape(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length);
-    int at = 0;
-    while (at < bytes.length) {
-      byte b = bytes[at++];
+    int position = 0;
+    while (position < bytes.length) {
+      byte b = bytes[position++];
       if (b != '\\') {
         out.write(b);
         continue;
       }
-      char kind = at < bytes.length ? (char) bytes[at++] : ' ';
+      char kind = position < bytes.length ? (char) bytes[position++] : ' ';
       switch (kind) {
         case 'a' -> out.write(0x07);
         case 'b' -> out.write('\b');
@@ -69,19 +69,19 @@ public final class KeyText {
         case 't' -> out.write('\t');
         case '"', '\'', '\\' -> out.write(kind);
         case 'x' -> {
-          out.write(number(text, bytes, at, 2, 16));
-          at += 2;
+          out.write(parseEscapedByte(text, bytes, position, 2, 16));
+          position += 2;
         }
         default -> {
-          out.write(number(text, bytes, at - 1, 3, 8));
-          at += 2;
+          out.write(parseEscapedByte(text, bytes, position - 1, 3, 8));
+          position += 2;
         }
       }
     }
     return out.toByteArray();
   }
 
-  private static int number(String text, byte[] bytes, int from, int digits, int radix) {
+  private static int parseEscapedByte(String text, byte[] bytes, int from, int digits, int radix) {
     int value = 0;
     for (int i = from; i < from + digits; i++) {
       int digit = i < bytes.length ? Character.digit((char) bytes[i], radix) : -1;

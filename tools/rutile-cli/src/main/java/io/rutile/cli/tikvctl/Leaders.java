@@ -33,9 +33,9 @@ record Leaders(PdClient pd, ChannelPool channels) {
    * @throws TikvCtlException if a region keeps rejecting the call
    */
   void forEach(KeyRange range, Call call) {
-    Optional<String> refusal = walk().run(range.start(), range.end(), slice -> send(slice, call));
-    if (refusal.isPresent()) {
-      throw new TikvCtlException(refusal.get());
+    Optional<String> failure = walk().run(range.start(), range.end(), slice -> send(slice, call));
+    if (failure.isPresent()) {
+      throw new TikvCtlException(failure.get());
     }
   }
 

@@ -113,7 +113,7 @@ final class LocalStore implements StoreView {
   public RegionRecords region(long id) {
     RegionRecords found = records().region(id);
     if (found.local() == null && found.raft() == null) {
-      throw TikvCtlException.noRegion(id);
+      throw TikvCtlException.regionNotFound(id);
     }
     return found;
   }
@@ -158,7 +158,7 @@ final class LocalStore implements StoreView {
   @Override
   public void compact(CompactRequest range) {
     engine.compactRange(
-        EngineKeys.family(range.getCf()),
+        EngineKeys.parseCf(range.getCf()),
         range.getFromKey().toByteArray(),
         range.getToKey().toByteArray(),
         range.getBottommostLevelCompaction() == BottommostLevelCompaction.Force);

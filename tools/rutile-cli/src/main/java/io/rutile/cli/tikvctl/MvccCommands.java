@@ -76,11 +76,11 @@ final class MvccCommands {
 
     @Override
     public Integer call() {
-      byte[] engineKey = EngineKeys.required("--key", key);
-      return ctl.withView(store -> {
+      byte[] engineKey = EngineKeys.parseDataKey("--key", key);
+      return ctl.withAnyStore(store -> {
         List<String> lines = new ArrayList<>();
         byte[] end = Bytes.next(KeyCodec.appendTimestamp(engineKey, 0));
-        store.scan(engineKey, end, 1, (found, info) -> lines.addAll(lines(info, filter)));
+        store.scan(engineKey, end, 1, (found, info) -> lines.addAll(formatRecords(info, filter)));
         if (lines.isEmpty()) {
           throw new TikvCtlException("no MVCC records found for the key");
         }
@@ -122,18 +122,18 @@ final class MvccCommands {
 
     @Override
     public Integer call() {
-      byte[] lower = EngineKeys.required("--from", from);
+      byte[] lower = EngineKeys.parseDataKey("--from", from);
       if (to == null && limit == 0) {
         throw new TikvCtlException("--to or --limit is required");
       }
-      byte[] upper = to == null ? Bytes.EMPTY : EngineKeys.required("--to", to);
-      return ctl.withView(store ->
+      byte[] upper = to == null ? Bytes.EMPTY : EngineKeys.parseDataKey("--to", to);
+      return ctl.withAnyStore(store ->
           store.scan(
               lower,
               upper,
               limit,
               (key, info) -> {
-                List<String> lines = lines(info, filter);
+                List<String> lines = formatRecords(info, filter);
                 if (!lines.isEmpty()) {
                   ctl.print("key: " + KeyText.escape(key));
                   lines.forEach(ctl::print);
@@ -143,16 +143,16 @@ final class MvccCommands {
   }
 
   /** Formats the selected records of a key, one per line. */
-  private static List<String> lines(MvccInfo info, Filter filter) {
+  private static List<String> formatRecords(MvccInfo info, Filter filter) {
     List<String> lines = new ArrayList<>();
     if (info.hasLock() && filter.shows(Cf.LOCK) && filter.commitTs == null) {
-      lines.add("\tlock cf value: " + text(info.getLock()));
+      lines.add("\tlock cf value: " + format(info.getLock()));
     }
     if (filter.shows(Cf.WRITE)) {
       for (MvccWrite write : info.getWritesList()) {
         if (filter.matchesStartTs(write.getStartTs())
             && filter.matchesCommitTs(write.getCommitTs())) {
-          lines.add("\twrite cf value: " + text(write));
+          lines.add("\twrite cf value: " + format(write));
         }
       }
     }
@@ -170,7 +170,7 @@ final class MvccCommands {
     return lines;
   }
 
-  private static String text(MvccLock lock) {
+  private static String format(MvccLock lock) {
     return "type: "
         + lock.getType()
         + " start_ts: "
@@ -186,7 +186,7 @@ final class MvccCommands {
         + shortValue(lock.getShortValue());
   }
 
-  private static String text(MvccWrite write) {
+  private static String format(MvccWrite write) {
     return "type: "
         + write.getType()
         + " start_ts: "

@@ -18,7 +18,7 @@ final class PropertyCommands {
       name = "region-properties",
       mixinStandardHelpOptions = true,
       description = "Prints the MVCC properties of a region, such as row and version counts.")
-  static final class OfRegion implements Callable<Integer> {
+  static final class RegionPropertiesCommand implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
     @Option(
@@ -30,7 +30,7 @@ final class PropertyCommands {
 
     @Override
     public Integer call() {
-      return ctl.withView(store -> {
+      return ctl.withAnyStore(store -> {
         Region region = store.meta(id);
         byte[] start = region.getStartKey().toByteArray();
         byte[] end = region.getEndKey().toByteArray();
@@ -46,7 +46,7 @@ final class PropertyCommands {
       name = "range-properties",
       mixinStandardHelpOptions = true,
       description = "Prints the MVCC properties of a key range, such as row and version counts.")
-  static final class OfRange implements Callable<Integer> {
+  static final class RangePropertiesCommand implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
     @Option(
@@ -68,7 +68,7 @@ final class PropertyCommands {
     public Integer call() {
       byte[] from = KeyText.ofHex(start);
       byte[] to = KeyText.ofHex(end);
-      return ctl.withView(store ->
+      return ctl.withAnyStore(store ->
           store.properties(from, to).forEach((name, value) -> ctl.print(name + ": " + value)));
     }
   }
@@ -79,7 +79,7 @@ final class PropertyCommands {
       mixinStandardHelpOptions = true,
       description =
           "Prints a replica's read progress: the timestamp up to which it serves stale reads.")
-  static final class Progress implements Callable<Integer> {
+  static final class ReadProgressCommand implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
     @Option(
@@ -97,7 +97,7 @@ final class PropertyCommands {
         GetRegionReadProgressResponse progress =
             store.client().debug(debug -> debug.getRegionReadProgress(request));
         if (!progress.getRegionReadProgressExist()) {
-          throw TikvCtlException.noRegion(id);
+          throw TikvCtlException.regionNotFound(id);
         }
         ctl.print("Region read progress:");
         ctl.print("    safe_ts: " + Long.toUnsignedString(progress.getSafeTs()));

@@ -35,7 +35,7 @@ final class RaftCommands {
     @ParentCommand RaftCommands parent;
 
     @ArgGroup(multiplicity = "1")
-    SurgeryCommands.Regions regions = new SurgeryCommands.Regions();
+    RecoveryCommands.RegionSelection regions = new RecoveryCommands.RegionSelection();
 
     @Option(
         names = "--limit",
@@ -50,17 +50,17 @@ final class RaftCommands {
 
     @Override
     public Integer call() {
-      return parent.ctl.withView(store -> {
-        Collection<Long> chosen = regions.chosen();
+      return parent.ctl.withAnyStore(store -> {
+        Collection<Long> selected = regions.selectedIds();
         List<RegionRecords> found =
-            (chosen == null ? store.regions() : chosen)
-                .stream().map(store::region).filter(this::isWanted).toList();
+            (selected == null ? store.regions() : selected)
+                .stream().map(store::region).filter(this::shouldPrint).toList();
         parent.ctl.print(
             RecordJson.of(limit > 0 && found.size() > limit ? found.subList(0, limit) : found));
       });
     }
 
-    private boolean isWanted(RegionRecords records) {
+    private boolean shouldPrint(RegionRecords records) {
       RegionLocalState local = records.local();
       return !skipTombstone || local == null || local.getState() != PeerState.Tombstone;
     }
@@ -93,7 +93,7 @@ final class RaftCommands {
 
     @Override
     public Integer call() {
-      return parent.ctl.withView(store -> {
+      return parent.ctl.withAnyStore(store -> {
         Entry entry = store.entry(region, index);
         if (entry == null) {
           throw new TikvCtlException("region " + region + " has no Raft log entry " + index);

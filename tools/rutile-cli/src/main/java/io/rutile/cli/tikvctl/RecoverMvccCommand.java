@@ -39,26 +39,26 @@ final class RecoverMvccCommand implements Callable<Integer> {
   @ParentCommand TikvCtlCommand ctl;
 
   @ArgGroup(multiplicity = "1")
-  SurgeryCommands.Regions regions = new SurgeryCommands.Regions();
+  RecoveryCommands.RegionSelection regions = new RecoveryCommands.RegionSelection();
 
   @Option(
       names = "--read-only",
       description = "Print the records that would be removed, without changing anything")
   boolean readOnly;
 
-  private long found;
+  private long removalCount;
 
   @Override
   public Integer call() {
-    return ctl.withStore(store -> {
-      Collection<Long> chosen = regions.chosen();
-      for (long id : chosen == null ? store.regions() : chosen) {
+    return ctl.withLocalStore(store -> {
+      Collection<Long> selected = regions.selectedIds();
+      for (long id : selected == null ? store.regions() : selected) {
         RegionLocalState state = store.region(id).local();
         if (state != null && state.getState() != PeerState.Tombstone) {
           recover(store.engine(), state.getRegion());
         }
       }
-      ctl.print((readOnly ? "records to remove: " : "records removed: ") + found);
+      ctl.print((readOnly ? "records to remove: " : "records removed: ") + removalCount);
     });
   }
 
@@ -72,7 +72,7 @@ final class RecoverMvccCommand implements Callable<Integer> {
           byte[] row = KeyCodec.truncateTimestamp(writes.key());
           if (write.type() == WriteType.PUT
               && write.shortValue() == null
-              && isLost(engine, row, write.startTs())) {
+              && isValueMissing(engine, row, write.startTs())) {
             remove(removals, Cf.WRITE, writes.key(), "value is missing from the default CF");
           }
         }
@@ -94,14 +94,14 @@ final class RecoverMvccCommand implements Callable<Integer> {
     }
   }
 
-  private static boolean isLost(KvEngine engine, byte[] row, long startTs) {
+  private static boolean isValueMissing(KvEngine engine, byte[] row, long startTs) {
     return engine.get(Cf.DEFAULT, KeyCodec.appendTimestamp(row, startTs)) == null;
   }
 
   private static @Nullable String removalReason(KvEngine engine, byte[] row, Lock lock) {
     if (lock.type() == LockType.PUT
         && lock.shortValue() == null
-        && isLost(engine, row, lock.startTs())) {
+        && isValueMissing(engine, row, lock.startTs())) {
       return "value is missing from the default CF";
     }
     byte[] newest = KeyCodec.appendTimestamp(row, -1);
@@ -117,7 +117,7 @@ final class RecoverMvccCommand implements Callable<Integer> {
   }
 
   private void remove(WriteBatch removals, Cf cf, byte[] key, String reason) {
-    found++;
+    removalCount++;
     ctl.print(cf.wireName() + " cf " + KeyText.escape(key) + ": " + reason);
     removals.delete(cf, key);
   }

@@ -73,7 +73,7 @@ final class RemoteStore implements StoreView {
   @Override
   public RegionRecords region(long id) {
     RegionInfoRequest request = RegionInfoRequest.newBuilder().setRegionId(id).build();
-    RegionInfoResponse info = ofRegion(id, () -> store.debug(debug -> debug.regionInfo(request)));
+    RegionInfoResponse info = callForRegion(id, () -> store.debug(debug -> debug.regionInfo(request)));
     return new RegionRecords(
         id,
         info.hasRegionLocalState() ? info.getRegionLocalState() : null,
@@ -85,17 +85,17 @@ final class RemoteStore implements StoreView {
   public long size(long regionId, Cf cf) {
     RegionSizeRequest request =
         RegionSizeRequest.newBuilder().setRegionId(regionId).addCfs(cf.wireName()).build();
-    return ofRegion(regionId, () -> store.debug(debug -> debug.regionSize(request)))
+    return callForRegion(regionId, () -> store.debug(debug -> debug.regionSize(request)))
         .getEntries(0)
         .getSize();
   }
 
-  private static <R> R ofRegion(long id, Supplier<R> call) {
+  private static <R> R callForRegion(long id, Supplier<R> call) {
     try {
       return call.get();
     } catch (DebugException e) {
       if (e.isNotFound()) {
-        throw TikvCtlException.noRegion(id);
+        throw TikvCtlException.regionNotFound(id);
       }
       throw e;
     }

@@ -40,7 +40,7 @@ interface StoreView extends AutoCloseable {
   default Region meta(long id) {
     RegionLocalState state = region(id).local();
     if (state == null) {
-      throw TikvCtlException.noRegion(id);
+      throw TikvCtlException.regionNotFound(id);
     }
     return state.getRegion();
   }

@@ -50,14 +50,14 @@ public final class TikvCtlCommand implements Callable<Integer> {
           MvccCommands.Mvcc.class,
           DiffCommand.class,
           RecoverMvccCommand.class,
-          PropertyCommands.OfRegion.class,
-          PropertyCommands.OfRange.class,
-          PropertyCommands.Progress.class,
+          PropertyCommands.RegionPropertiesCommand.class,
+          PropertyCommands.RangePropertiesCommand.class,
+          PropertyCommands.ReadProgressCommand.class,
           FlashbackCommands.Flashback.class,
           FlashbackCommands.ResetToVersion.class,
-          SurgeryCommands.Tombstone.class,
-          SurgeryCommands.UnsafeRecover.class,
-          SurgeryCommands.RecreateRegion.class,
+          RecoveryCommands.Tombstone.class,
+          RecoveryCommands.UnsafeRecover.class,
+          RecoveryCommands.RecreateRegion.class,
           IdentityCommands.BadRegions.class,
           IdentityCommands.BadSsts.class,
           IdentityCommands.ShowClusterId.class,
@@ -109,24 +109,24 @@ public final class TikvCtlCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     boolean done =
-        converted(toHex, key -> HexFormat.of().withUpperCase().formatHex(unescaped(key)));
-    done |= converted(toEscaped, hex -> KeyText.escape(KeyText.ofHex(hex)));
-    done |= converted(encode, key -> KeyText.escape(EngineKeys.encode(unescaped(key))));
-    done |= converted(decode, key -> KeyText.escape(EngineKeys.decode(unescaped(key))));
+        printConversion(toHex, key -> HexFormat.of().withUpperCase().formatHex(unescape(key)));
+    done |= printConversion(toEscaped, hex -> KeyText.escape(KeyText.ofHex(hex)));
+    done |= printConversion(encode, key -> KeyText.escape(EngineKeys.encode(unescape(key))));
+    done |= printConversion(decode, key -> KeyText.escape(EngineKeys.decode(unescape(key))));
     if (!done) {
       throw new ParameterException(spec.commandLine(), "no command given");
     }
     return 0;
   }
 
-  private boolean converted(@Nullable String given, Function<String, String> how) {
-    if (given != null) {
-      print(how.apply(given));
+  private boolean printConversion(@Nullable String argument, Function<String, String> converter) {
+    if (argument != null) {
+      print(converter.apply(argument));
     }
-    return given != null;
+    return argument != null;
   }
 
-  private static byte[] unescaped(String key) {
+  private static byte[] unescape(String key) {
     return KeyText.unescape(key);
   }
 
@@ -136,14 +136,14 @@ public final class TikvCtlCommand implements Callable<Integer> {
     out.flush();
   }
 
-  TikvConfig loaded() {
+  TikvConfig requireConfig() {
     if (dataDir == null && config == null) {
       throw new ParameterException(spec.commandLine(), "--data-dir or --config is required");
     }
-    return configured();
+    return loadConfig();
   }
 
-  private TikvConfig configured() {
+  private TikvConfig loadConfig() {
     Map<String, String> items = new LinkedHashMap<>();
     if (dataDir != null) {
       items.put("storage.data-dir", dataDir);
@@ -155,8 +155,8 @@ public final class TikvCtlCommand implements Callable<Integer> {
    * Runs {@code work} on the running store if {@code --host} is given, and otherwise on the stopped
    * one.
    */
-  int withView(Consumer<? super StoreView> work) {
-    return connection.host == null ? withStore(work) : withRunning(work);
+  int withAnyStore(Consumer<? super StoreView> work) {
+    return connection.host == null ? withLocalStore(work) : withRunning(work);
   }
 
   /** Runs {@code work} on the store at {@code --host}. */
@@ -173,13 +173,13 @@ public final class TikvCtlCommand implements Callable<Integer> {
   }
 
   <T> T withChannels(Function<ChannelPool, T> work) {
-    return connection.with(
-        () -> config == null ? null : configured().security().tls().orElse(null), work);
+    return connection.withChannels(
+        () -> config == null ? null : loadConfig().security().tls().orElse(null), work);
   }
 
   /** Opens the stopped store, runs {@code work} on it, and closes it. */
-  int withStore(Consumer<? super LocalStore> work) {
-    try (LocalStore store = LocalStore.open(loaded())) {
+  int withLocalStore(Consumer<? super LocalStore> work) {
+    try (LocalStore store = LocalStore.open(requireConfig())) {
       work.accept(store);
     }
     return 0;

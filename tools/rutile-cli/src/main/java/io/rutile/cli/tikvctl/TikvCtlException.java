@@ -9,7 +9,7 @@ public final class TikvCtlException extends RutileException {
     super("KV:Ctl:Refused", ErrorCategory.CALLER, message);
   }
 
-  static TikvCtlException noRegion(long id) {
+  static TikvCtlException regionNotFound(long id) {
     return new TikvCtlException("region " + id + " not found on this store");
   }
 }

@@ -72,7 +72,7 @@ class BackupCleanupTest {
 
   private static List<JsonNode> list(OneNode cluster, String path, String part) {
     try (PdHttp http = new PdHttp(cluster.endpoint(), null)) {
-      JsonNode page = http.json("/pd/api/v1/" + path);
+      JsonNode page = http.getJson("/pd/api/v1/" + path);
       List<JsonNode> found = new ArrayList<>();
       (part.isEmpty() ? page : page.path(part)).forEach(found::add);
       return found;

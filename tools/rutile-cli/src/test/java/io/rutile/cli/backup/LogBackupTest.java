@@ -150,7 +150,7 @@ class LogBackupTest {
     Cluster.Flags flags = new Cluster.Flags();
     flags.pd = List.of(cluster.endpoint());
     try (Cluster tool = new Cluster(flags)) {
-      return tool.http().json("/pd/api/v1/gc/safepoint").toString();
+      return tool.http().getJson("/pd/api/v1/gc/safepoint").toString();
     }
   }
 

@@ -177,7 +177,7 @@ final class SimAccidents {
 
     @Override
     public @Nullable String get(String key) {
-      return meta().text(key);
+      return meta().getString(key);
     }
 
     @Override

@@ -141,13 +141,13 @@ final class SimRegion {
     }
     tracedLocks = now;
     try (RegionSnapshot stored = machineSnapshot()) {
-      for (SortedTree.Node<byte[]> at = before.first(); at != null; at = before.after(at.key)) {
+      for (SortedTree.Node<byte[]> at = before.first(); at != null; at = before.higherEntry(at.key)) {
         if (now.get(at.key) == null && stored.get(Cf.LOCK, at.key) == null) {
           sim.steps.applied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, at.key))));
         }
       }
     }
-    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.after(at.key)) {
+    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.higherEntry(at.key)) {
       if (!Arrays.equals(before.get(at.key), at.value)) {
         sim.inMemoryLocks++;
         sim.steps.applied(WriteBatchData.of(List.of(new Modify.Put(Cf.LOCK, at.key, at.value))));

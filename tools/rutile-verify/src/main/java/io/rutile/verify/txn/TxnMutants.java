@@ -185,7 +185,7 @@ public final class TxnMutants {
   /** Mutants of write staging. */
   private static List<Mutant> index() {
     return List.of(
-        mutant("lock not in the index", STAGING + "StoredLocks$Replay", "put", doNothing()),
+        mutant("lock not in the index", STAGING + "StoredLocks$KeySetBuilder", "put", doNothing()),
         mutant(
             "release of a stored lock is dropped",
             STAGING + "StagedEngine",

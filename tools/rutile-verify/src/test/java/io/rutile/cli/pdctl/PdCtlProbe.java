@@ -11,8 +11,8 @@ public final class PdCtlProbe {
   public static List<String> subcommandsAndFlags() {
     List<String> names = new ArrayList<>();
     for (Subcommand subcommand : SubcommandTable.all().subcommands()) {
-      names.add(subcommand.words());
-      subcommand.options().keySet().forEach(flag -> names.add(subcommand.words() + " --" + flag));
+      names.add(subcommand.name());
+      subcommand.options().keySet().forEach(flag -> names.add(subcommand.name() + " --" + flag));
     }
     return names;
   }

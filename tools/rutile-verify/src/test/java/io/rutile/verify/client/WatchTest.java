@@ -279,7 +279,7 @@ class WatchTest {
       await()
           .atMost(Duration.ofMinutes(1))
           .untilAsserted(() ->
-              assertThat(pd.json("/dashboard/api/findings").toString())
+              assertThat(pd.getJson("/dashboard/api/findings").toString())
                   .contains("late-commit", "a commit at " + earlyCommitTs));
     }
   }

@@ -96,7 +96,7 @@ class ReleasedNamesTest {
     }
     Set<String> ignored = new HashSet<>();
     for (OtherKeys.Entry other : mapper.others().entries()) {
-      if (other.renamed()) {
+      if (other.isRenamed()) {
         effective.add(other.key());
       } else if (!other.type().equals("refused")) {
         ignored.add(other.key());

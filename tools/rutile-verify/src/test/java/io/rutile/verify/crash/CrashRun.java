@@ -41,7 +41,7 @@ final class CrashRun {
 
   private static final RaftstoreConfig CONFIG =
       RaftstoreConfig.defaults()
-          .with("raftstore.apply-pool-size", WriteBatch.LANES_MAX)
+          .with("raftstore.apply-pool-size", WriteBatch.MAX_LANES)
           .with("raftstore.raft-log-gc-threshold", 5)
           .with("raftstore.raft-log-gc-count-limit", 20);
 

@@ -102,11 +102,11 @@ final class KeyRotation {
 
   private void startAndWrite(EncryptionSettings settings) throws IOException {
     FileKeys keys =
-        settings.keys(disk.root(), Conversion.keysInUse(data, DATA), new FakeKms(), clock);
+        settings.openKeys(disk.root(), Conversion.keysInUse(data, DATA), new FakeKms(), clock);
     if (keys != null) {
-      Conversion.run(data, DATA, keys, settings.encrypts());
+      Conversion.run(data, DATA, keys, settings.isEnabled());
     }
-    DataFiles files = settings.encrypts() ? new EncryptedFiles(keys) : DataFiles.PLAIN;
+    DataFiles files = settings.isEnabled() ? new EncryptedFiles(keys) : DataFiles.PLAIN;
     for (Path file : acknowledged) {
       try (InputStream in = files.read(file)) {
         assertThat(in.readAllBytes()).as("%s", file).isEqualTo(contents(file));

@@ -21,7 +21,7 @@ final class ApplyLanes extends ForwardingEngine {
   private static final int GROUP_BYTES = 9;
 
   private final SplittableRandom random;
-  private int workers = WriteBatch.LANES_MAX;
+  private int workers = WriteBatch.MAX_LANES;
 
   ApplyLanes(KvEngine engine, long seed) {
     super(engine);
@@ -35,7 +35,7 @@ final class ApplyLanes extends ForwardingEngine {
       super.write(whole, sync);
     } else if (random.nextInt(WRITES_PER_HANDOVER) == 0) {
       super.write(whole, sync);
-      workers = 1 + random.nextInt(WriteBatch.LANES_MAX);
+      workers = 1 + random.nextInt(WriteBatch.MAX_LANES);
     } else {
       byLane(whole)
           .forEach((lane, part) -> {

@@ -96,7 +96,7 @@ final class StackUnderTest implements AutoCloseable {
                 1 + random.nextInt(8),
                 2 << random.nextInt(8),
                 8 << random.nextInt(8))
-            .only(mostly(random), mostly(random), mostly(random), mostly(random));
+            .withEnabled(mostly(random), mostly(random), mostly(random), mostly(random));
     Map<String, String> gc =
         new TreeMap<>(
             Map.of(
@@ -143,11 +143,11 @@ final class StackUnderTest implements AutoCloseable {
 
   private void startGc(APIVersion api, VersionFilter filter, GcSettings settings) {
     LocalRegions local =
-        () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changes()));
+        () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changeCount()));
     RawCollector.LedRegions led =
         () ->
             List.of(
-                new RawCollector.LedRegion(CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changes()));
+                new RawCollector.LedRegion(CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changeCount()));
     GcWorker worker =
         storage.startGc(
             led,
@@ -300,7 +300,7 @@ final class StackUnderTest implements AutoCloseable {
               new LeaderLease(0, 0),
               new SafeTs(handle::appliedIndex));
       return CompletableFuture.completedFuture(
-          new StoreRegionSnapshot(engine.snapshot(), handle, view, engine.changes()));
+          new StoreRegionSnapshot(engine.snapshot(), handle, view, engine.changeCount()));
     }
 
     @Override

@@ -48,7 +48,7 @@ final class PdStateTarget implements FuzzTarget {
     crc.update(input);
     ByteBuffer stored =
         ByteBuffer.allocate(Long.BYTES + Integer.BYTES + input.length)
-            .putLong(MessageFile.SNAPSHOT)
+            .putLong(MessageFile.SNAPSHOT_MAGIC)
             .putInt((int) crc.getValue())
             .put(input);
     try {

@@ -51,7 +51,7 @@ public final class InterleavingMutants {
         new Mutant(
             "a lock is listed only after the engine has it",
             "io.rutile.engine.staging.StoredLocks",
-            "during",
+            "withPutsOf",
             replaceBody(code -> code.aload(0).areturn())));
   }
 

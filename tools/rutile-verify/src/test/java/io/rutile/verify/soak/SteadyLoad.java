@@ -193,7 +193,7 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private static ByteString requestKey(Bytes key) {
-    return ByteString.copyFrom(Keyspace.txnV2(0).toRequest(key.toByteArray()));
+    return ByteString.copyFrom(Keyspace.txnV2(0).toRequestKey(key.toByteArray()));
   }
 
   private static String tableName(long table) {

@@ -49,12 +49,12 @@ enum Api {
 
   /** A client's key as it appears in an RPC. */
   ByteString requestKey(boolean raw, Bytes key) {
-    return ByteString.copyFrom(keyspace(raw).toRequest(key.toByteArray()));
+    return ByteString.copyFrom(keyspace(raw).toRequestKey(key.toByteArray()));
   }
 
   /** A client's key in the form that can be compared with region bounds. */
   byte[] regionKey(boolean raw, Bytes key) {
-    return keyspace(raw).toRegion(requestKey(raw, key).toByteArray());
+    return keyspace(raw).toRegionKey(requestKey(raw, key).toByteArray());
   }
 
   Context context(Region region, Peer peer) {

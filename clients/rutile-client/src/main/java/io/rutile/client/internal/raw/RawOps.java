@@ -68,8 +68,8 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     return send(
             key,
             Rpc.RAW_GET,
-            (context, target) ->
-                RawGetRequest.newBuilder().setContext(context).setKey(target).build(),
+            (context, requestKey) ->
+                RawGetRequest.newBuilder().setContext(context).setKey(requestKey).build(),
             RawGetResponse::getError)
         .thenApply(response -> valueOf(response.getValue(), response.getNotFound()));
   }
@@ -82,8 +82,8 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     return send(
             key,
             Rpc.RAW_GET_TTL,
-            (context, target) ->
-                RawGetKeyTTLRequest.newBuilder().setContext(context).setKey(target).build(),
+            (context, requestKey) ->
+                RawGetKeyTTLRequest.newBuilder().setContext(context).setKey(requestKey).build(),
             RawGetKeyTTLResponse::getError)
         .thenApply(
             response -> response.getNotFound() ? Optional.empty() : Optional.of(response.getTtl()));
@@ -92,11 +92,11 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
   public CompletableFuture<?> put(byte[] key, byte[] value, long ttlSeconds) {
     return send(
         key,
-        write(Rpc.RAW_PUT),
-        (context, target) ->
+        writeRpc(Rpc.RAW_PUT),
+        (context, requestKey) ->
             RawPutRequest.newBuilder()
                 .setContext(context)
-                .setKey(target)
+                .setKey(requestKey)
                 .setValue(unsafeWrap(value))
                 .setTtl(ttlSeconds)
                 .setForCas(atomic)
@@ -107,11 +107,11 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
   public CompletableFuture<?> delete(byte[] key) {
     return send(
         key,
-        write(Rpc.RAW_DELETE),
-        (context, target) ->
+        writeRpc(Rpc.RAW_DELETE),
+        (context, requestKey) ->
             RawDeleteRequest.newBuilder()
                 .setContext(context)
-                .setKey(target)
+                .setKey(requestKey)
                 .setForCas(atomic)
                 .build(),
         RawDeleteResponse::getError);
@@ -122,10 +122,10 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     return send(
             key,
             Rpc.RAW_CAS,
-            (context, target) ->
+            (context, requestKey) ->
                 RawCASRequest.newBuilder()
                     .setContext(context)
-                    .setKey(target)
+                    .setKey(requestKey)
                     .setValue(unsafeWrap(value))
                     .setTtl(ttlSeconds)
                     .setPreviousNotExist(expected.isEmpty())
@@ -151,16 +151,16 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
                     backoff)
                 .thenApply(response -> {
                   response.ifPresent(read ->
-                      checked(read.getPairsList())
+                      checkPairs(read.getPairsList())
                           .forEach(pair -> found.add(Entry.of(pair, router.keyspace()))));
                   return response.isPresent();
                 });
     Fanout<ByteString> fanout = Fanout.ofKeys(router);
     return fanout
         .run(
-            router.keyspace().toSortedRequests(keys),
+            router.keyspace().toSortedRequestKeys(keys),
             router.backoff(timeout),
-            ResponseLimit.splitting(fanout, step))
+            ResponseLimit.withSplitOnOversize(fanout, step))
         .thenApply(done -> found);
   }
 
@@ -182,7 +182,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
       Fanout<KvPair> fanout, List<Entry> entries, long ttlSeconds) {
     Map<byte[], KvPair> pairs = new TreeMap<>(Bytes.ORDER);
     for (Entry entry : entries) {
-      byte[] key = router.keyspace().toRequest(entry.key());
+      byte[] key = router.keyspace().toRequestKey(entry.key());
       pairs.put(
           key,
           KvPair.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(entry.value())).build());
@@ -205,7 +205,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
   public CompletableFuture<Void> deleteAll(Collection<byte[]> keys) {
     return writeAll(
         Fanout.ofKeys(router),
-        router.keyspace().toSortedRequests(keys),
+        router.keyspace().toSortedRequestKeys(keys),
         Rpc.RAW_BATCH_DELETE,
         (context, batch) ->
             RawBatchDeleteRequest.newBuilder()
@@ -222,13 +222,13 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
       return completedFuture(null);
     }
     Keyspace keyspace = router.keyspace();
-    Backoff whole = router.backoff(timeout);
-    return deleteFrom(keyspace.toRequest(start), keyspace.endToRequest(end), whole, whole.fork())
-        .exceptionallyCompose(failure -> partlyWritten(failure, whole));
+    Backoff parent = router.backoff(timeout);
+    return deleteFrom(keyspace.toRequestKey(start), keyspace.toRequestEndKey(end), parent, parent.fork())
+        .exceptionallyCompose(failure -> failAfterPartialWrite(failure, parent));
   }
 
   private CompletableFuture<Void> deleteFrom(
-      byte[] start, byte[] end, Backoff whole, Backoff backoff) {
+      byte[] start, byte[] end, Backoff parent, Backoff backoff) {
     return router
         .regions()
         .locate(start, backoff)
@@ -239,16 +239,16 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
                   .setEndKey(unsafeWrap(Bytes.smallerEnd(route.end(), end)));
           return router
               .attempt(
-                  route, write(Rpc.RAW_DELETE_RANGE), c -> request.setContext(c).build(), backoff)
+                  route, writeRpc(Rpc.RAW_DELETE_RANGE), c -> request.setContext(c).build(), backoff)
               .thenCompose(response -> {
                 if (response.isEmpty()) {
-                  return deleteFrom(start, end, whole, backoff);
+                  return deleteFrom(start, end, parent, backoff);
                 }
-                check(response.get().getError(), backoff);
-                whole.becomeUndetermined();
+                checkError(response.get().getError(), backoff);
+                parent.markUndetermined();
                 return route.reaches(end)
                     ? completedFuture(null)
-                    : deleteFrom(route.end(), end, whole, whole.fork());
+                    : deleteFrom(route.end(), end, parent, parent.fork());
               });
         });
   }
@@ -262,10 +262,10 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
             router
                 .attempt(
                     route,
-                    page.via(Rpc.RAW_SCAN),
+                    page.selectRpc(Rpc.RAW_SCAN),
                     context -> scanRequest(context, spec, page),
                     backoff)
-                .thenApply(response -> response.map(found -> checked(found.getKvsList()))));
+                .thenApply(response -> response.map(scanned -> checkPairs(scanned.getKvsList()))));
   }
 
   private static RawScanRequest scanRequest(
@@ -284,13 +284,13 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
       byte[] key,
       Rpc<Q, A> rpc,
       BiFunction<Context, ByteString, Q> request,
-      Function<A, String> errorOf) {
-    byte[] target = router.keyspace().toRequest(key);
+      Function<A, String> getError) {
+    byte[] requestKey = router.keyspace().toRequestKey(key);
     Backoff backoff = router.backoff(timeout);
     return router
-        .send(target, rpc, context -> request.apply(context, unsafeWrap(target)), backoff)
+        .send(requestKey, rpc, context -> request.apply(context, unsafeWrap(requestKey)), backoff)
         .thenApply(response -> {
-          check(errorOf.apply(response), backoff);
+          checkError(getError.apply(response), backoff);
           return response;
         });
   }
@@ -300,23 +300,23 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
       List<T> items,
       Rpc<Q, A> rpc,
       BiFunction<Context, List<T>, Q> request,
-      Function<A, String> errorOf) {
-    Backoff whole = router.backoff(timeout);
+      Function<A, String> getError) {
+    Backoff parent = router.backoff(timeout);
     BiConsumer<List<T>, A> onResponse =
         (batch, response) -> {
-          check(errorOf.apply(response), whole);
-          whole.becomeUndetermined();
+          checkError(getError.apply(response), parent);
+          parent.markUndetermined();
         };
     return fanout
-        .send(items, write(rpc), request, onResponse, whole)
-        .exceptionallyCompose(failure -> partlyWritten(failure, whole));
+        .send(items, writeRpc(rpc), request, onResponse, parent)
+        .exceptionallyCompose(failure -> failAfterPartialWrite(failure, parent));
   }
 
   /**
    * Fails a multi-request operation, as undetermined if some of its requests may have taken effect.
    */
-  private static CompletableFuture<Void> partlyWritten(Throwable failure, Backoff whole) {
-    if (!whole.undetermined()) {
+  private static CompletableFuture<Void> failAfterPartialWrite(Throwable failure, Backoff parent) {
+    if (!parent.isUndetermined()) {
       return failedFuture(failure);
     }
     Throwable cause = Futures.unwrap(failure);
@@ -324,7 +324,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     return failedFuture(new RequestException(Kind.UNDETERMINED, message, cause));
   }
 
-  private <Q extends MessageLite, A> Rpc<Q, A> write(Rpc<Q, A> rpc) {
+  private <Q extends MessageLite, A> Rpc<Q, A> writeRpc(Rpc<Q, A> rpc) {
     return atomic ? rpc.atMostOnce() : rpc;
   }
 
@@ -332,19 +332,19 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     return notFound ? Optional.empty() : Optional.of(value.toByteArray());
   }
 
-  private static List<KvPair> checked(List<KvPair> pairs) {
+  private static List<KvPair> checkPairs(List<KvPair> pairs) {
     for (KvPair pair : pairs) {
       if (pair.hasError()) {
-        throw RequestException.refusal(pair.getError().getAbort());
+        throw RequestException.fromStoreError(pair.getError().getAbort());
       }
     }
     return pairs;
   }
 
-  private static void check(String error, Backoff backoff) {
+  private static void checkError(String error, Backoff backoff) {
     if (!error.isEmpty()) {
-      RequestException refusal = RequestException.refusal(error);
-      throw backoff.undetermined() ? backoff.failure(refusal.kind(), error, null) : refusal;
+      RequestException rejection = RequestException.fromStoreError(error);
+      throw backoff.isUndetermined() ? backoff.failure(rejection.kind(), error, null) : rejection;
     }
   }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * for a leader change.
  */
 final class Attempt<Q extends MessageLite, A> {
-  private static final String STORE_REMEDY =
+  private static final String STORE_HINT =
       "; if the store is up, connect through `rutile gateway`, or give it an"
           + " --advertise-addr that clients can reach";
 
@@ -71,8 +71,8 @@ final class Attempt<Q extends MessageLite, A> {
   private CompletableFuture<Optional<A>> send(String address, Q request) {
     Cluster cluster = router.cluster();
     long now = cluster.clock().monotonicNanos();
-    if (backoff.isOver(now)) {
-      return failedFuture(backoff.timedOut());
+    if (backoff.isPastDeadline(now)) {
+      return failedFuture(backoff.timeoutException());
     }
     // Older requests wait longer before checking, in case PD's leader information is stale.
     nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
@@ -89,7 +89,7 @@ final class Attempt<Q extends MessageLite, A> {
       return true;
     }
     boolean stalled = now - nextCheckNanos >= 0;
-    if (backoff.isOver(now) || (stalled && isReplicaRead())) {
+    if (backoff.isPastDeadline(now) || (stalled && isReplicaRead())) {
       call.abandon("no response");
       return true;
     }
@@ -98,8 +98,8 @@ final class Attempt<Q extends MessageLite, A> {
       Async.thenAccept(
           router.regions().refresh(route),
           found -> {
-            if (found.map(RegionInfo::leader).filter(this::isElsewhere).isPresent()
-                && (rpc.resend() != Rpc.Resend.NEVER || !call.sent())) {
+            if (found.map(RegionInfo::leader).filter(this::isOnAnotherStore).isPresent()
+                && (rpc.resend() != Rpc.Resend.NEVER || !call.wasSent())) {
               call.abandon("no response, and the leader has moved");
             }
           });
@@ -107,7 +107,7 @@ final class Attempt<Q extends MessageLite, A> {
     return false;
   }
 
-  private boolean isElsewhere(Peer leader) {
+  private boolean isOnAnotherStore(Peer leader) {
     return leader.getStoreId() != storeId();
   }
 
@@ -135,40 +135,40 @@ final class Attempt<Q extends MessageLite, A> {
 
   private CompletableFuture<Optional<A>> onFailure(
       String address, Call<A> call, Throwable failure) {
-    boolean sent = call.sent();
+    boolean sent = call.wasSent();
     Status status = Status.fromThrowable(failure);
     String reason = "store " + storeId() + " at " + address + ": " + CallFailures.describe(failure);
-    Kind refusal = refusalOf(status);
-    if (refusal != null) {
-      noteDoubt(call.wasCutOff());
-      return failedFuture(backoff.failure(refusal, reason, failure));
+    Kind rejection = rejectionKind(status);
+    if (rejection != null) {
+      markUndeterminedIf(call.wasInFlightWhenStreamEnded());
+      return failedFuture(backoff.failure(rejection, reason, failure));
     }
     if (!isTransient(status)) {
-      noteDoubt(sent);
+      markUndeterminedIf(sent);
       return failedFuture(backoff.failure(Kind.REJECTED, reason, failure));
     }
     if (isReplicaRead()) {
-      router.regions().unreachable(context.getPeer());
+      router.regions().markUnreachable(context.getPeer());
     } else {
-      router.regions().unreachable(route);
+      router.regions().markUnreachable(route);
     }
-    String remedy =
-        CallFailures.isUnreachable(failure) ? router.cluster().remedy(address, STORE_REMEDY) : "";
-    return sent && !WrongServerException.caused(failure)
+    String hint =
+        CallFailures.isUnreachable(failure) ? router.cluster().unreachableHint(address, STORE_HINT) : "";
+    return sent && !WrongServerException.isCauseOf(failure)
         ? onUnanswered(reason, failure)
-        : Futures.retryAfter(backoff.pauseForLeader(reason + remedy, failure));
+        : Futures.retryAfter(backoff.pauseForLeader(reason + hint, failure));
   }
 
   private CompletableFuture<Optional<A>> onUnanswered(String reason, @Nullable Throwable cause) {
-    noteDoubt(true);
+    markUndeterminedIf(true);
     return rpc.resend() == Rpc.Resend.NEVER
         ? failedFuture(backoff.failure(Kind.UNDETERMINED, reason, cause))
         : Futures.retryAfter(backoff.pauseForLeader(reason, cause));
   }
 
-  private void noteDoubt(boolean sent) {
-    if (sent && rpc.resend() != Rpc.Resend.SAFE) {
-      backoff.becomeUndetermined();
+  private void markUndeterminedIf(boolean mayHaveExecuted) {
+    if (mayHaveExecuted && rpc.resend() != Rpc.Resend.SAFE) {
+      backoff.markUndetermined();
     }
   }
 
@@ -176,7 +176,7 @@ final class Attempt<Q extends MessageLite, A> {
    * Returns the error kind if the store rejected the request without executing it and would do so
    * again; otherwise null.
    */
-  private static @Nullable Kind refusalOf(Status status) {
+  private static @Nullable Kind rejectionKind(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, UNAUTHENTICATED -> Kind.PERMISSION_DENIED;
       case UNIMPLEMENTED, INVALID_ARGUMENT -> Kind.REJECTED;

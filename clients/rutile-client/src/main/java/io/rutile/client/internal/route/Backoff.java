@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * get a {@link #fork}.
  */
 public final class Backoff {
-  private static final long FIRST_MILLIS = 2;
-  private static final long LARGEST_MILLIS = 100;
+  private static final long BASE_DELAY_MILLIS = 2;
+  private static final long MAX_DELAY_MILLIS = 100;
 
   /** Caps the delay that backoff adds to a leader election. */
-  private static final long LARGEST_FOR_LEADER_MILLIS = 30;
+  private static final long MAX_LEADER_DELAY_MILLIS = 30;
 
   /** More redirects than this in a row suggest that two stores point at each other. */
-  private static final int FREE_REDIRECTS = 3;
+  private static final int MAX_IMMEDIATE_REDIRECTS = 3;
 
   private final Cluster cluster;
   private final @Nullable Backoff parent;
@@ -66,19 +66,19 @@ public final class Backoff {
   }
 
   /** Records that a write was sent and not answered: it may have taken effect, or may yet. */
-  public void becomeUndetermined() {
+  public void markUndetermined() {
     undetermined = true;
     if (parent != null) {
-      parent.becomeUndetermined();
+      parent.markUndetermined();
     }
   }
 
-  public boolean undetermined() {
+  public boolean isUndetermined() {
     return undetermined;
   }
 
   /** Returns whether an attempt has failed. */
-  boolean retrying() {
+  boolean isRetry() {
     return pauses + redirects > 0;
   }
 
@@ -90,7 +90,7 @@ public final class Backoff {
     return startNanos;
   }
 
-  boolean isOver(long nowNanos) {
+  boolean isPastDeadline(long nowNanos) {
     return nowNanos - deadlineNanos >= 0 || cluster.isClosed();
   }
 
@@ -105,14 +105,14 @@ public final class Backoff {
         : new RequestException(kind, message, cause);
   }
 
-  RequestException closed() {
+  RequestException closedException() {
     return failure(Kind.CLOSED, "the client is closed", null);
   }
 
-  /** Creates the exception for a request for which {@link #isOver} is true. */
-  RequestException timedOut() {
+  /** Creates the exception for a request for which {@link #isPastDeadline} is true. */
+  RequestException timeoutException() {
     if (cluster.isClosed()) {
-      return closed();
+      return closedException();
     }
     String reason = lastReason.isEmpty() ? "" : ": " + lastReason;
     return failure(
@@ -122,7 +122,7 @@ public final class Backoff {
 
   /** Returns the result of a request to PD, or fails with a timeout at the deadline. */
   <T> CompletableFuture<T> awaitPd(CompletableFuture<T> future) {
-    return await(future, () -> cluster.pdFailure("no response from PD"));
+    return await(future, () -> cluster.describePdFailure("no response from PD"));
   }
 
   /** Waits in the queue for a key's lock, and times out at the deadline. */
@@ -140,9 +140,9 @@ public final class Backoff {
     cluster
         .watchdog()
         .watch(now -> {
-          if (!bounded.isDone() && isOver(now)) {
+          if (!bounded.isDone() && isPastDeadline(now)) {
             lastReason = reason.get();
-            bounded.completeExceptionally(timedOut());
+            bounded.completeExceptionally(timeoutException());
           }
           return bounded.isDone();
         });
@@ -151,11 +151,11 @@ public final class Backoff {
 
   /** Completes when the next attempt is due, or fails if the deadline comes first. */
   public CompletableFuture<Void> pause(String reason) {
-    return pause(reason, null, LARGEST_MILLIS);
+    return pause(reason, null, MAX_DELAY_MILLIS);
   }
 
   public CompletableFuture<Void> pause(String reason, Throwable cause) {
-    return pause(reason, cause, LARGEST_MILLIS);
+    return pause(reason, cause, MAX_DELAY_MILLIS);
   }
 
   /**
@@ -168,7 +168,7 @@ public final class Backoff {
 
   /** Pauses with a lower maximum delay, because the next attempt may find a new leader. */
   CompletableFuture<Void> pauseForLeader(String reason, @Nullable Throwable cause) {
-    return pause(reason, cause, LARGEST_FOR_LEADER_MILLIS);
+    return pause(reason, cause, MAX_LEADER_DELAY_MILLIS);
   }
 
   /**
@@ -177,24 +177,24 @@ public final class Backoff {
    */
   CompletableFuture<Void> redirect(String reason) {
     lastReason = reason;
-    return ++redirects <= FREE_REDIRECTS ? completedFuture(null) : pauseForLeader(reason, null);
+    return ++redirects <= MAX_IMMEDIATE_REDIRECTS ? completedFuture(null) : pauseForLeader(reason, null);
   }
 
   private CompletableFuture<Void> pause(
-      String reason, @Nullable Throwable cause, long largestMillis) {
+      String reason, @Nullable Throwable cause, long maxMillis) {
     lastReason = reason;
     lastCause = cause;
     long now = cluster.clock().monotonicNanos();
-    if (isOver(now)) {
-      return failedFuture(timedOut());
+    if (isPastDeadline(now)) {
+      return failedFuture(timeoutException());
     }
     redirects = 0;
-    long delayNanos = delay(pauses++, largestMillis, now).toNanos();
+    long delayNanos = delay(pauses++, maxMillis, now).toNanos();
     CompletableFuture<Void> due = new CompletableFuture<>();
     if (delayNanos < deadlineNanos - now) {
       cluster.watchdog().schedule(() -> due.complete(null), delayNanos);
     } else {
-      cluster.watchdog().schedule(() -> due.completeExceptionally(timedOut()), deadlineNanos - now);
+      cluster.watchdog().schedule(() -> due.completeExceptionally(timeoutException()), deadlineNanos - now);
     }
     return due;
   }
@@ -205,8 +205,8 @@ public final class Backoff {
    *
    * @param entropy any varying number, such as the time in nanoseconds
    */
-  public static Duration delay(int pauses, long largestMillis, long entropy) {
-    long millis = Math.min(FIRST_MILLIS << Math.min(pauses, Integer.SIZE), largestMillis);
+  public static Duration delay(int pauses, long maxMillis, long entropy) {
+    long millis = Math.min(BASE_DELAY_MILLIS << Math.min(pauses, Integer.SIZE), maxMillis);
     long halfNanos = TimeUnit.MILLISECONDS.toNanos(millis) / 2;
     return Duration.ofNanos(halfNanos + Math.floorMod(entropy * 0x9E3779B97F4A7C15L, halfNanos));
   }

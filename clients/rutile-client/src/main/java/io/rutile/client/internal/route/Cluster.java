@@ -26,7 +26,7 @@ import java.util.function.Function;
  * client. Thread-safe.
  */
 public final class Cluster {
-  private static final String PD_REMEDY =
+  private static final String PD_HINT =
       "; if it is up, connect through `rutile gateway`, or give it --advertise-client-urls that"
           + " clients can reach";
 
@@ -39,7 +39,7 @@ public final class Cluster {
   private final Set<CompletableFuture<?>> background = ConcurrentHashMap.newKeySet();
   private final AtomicLong latestTimestamp = new AtomicLong();
   private volatile boolean closed;
-  private volatile boolean storeHasAnswered;
+  private volatile boolean storeHasResponded;
 
   /** Creates a cluster that uses unary calls, and so does not need to be closed. */
   public Cluster(ChannelPool channels, PdClient pd, Clock clock) {
@@ -84,21 +84,21 @@ public final class Cluster {
   }
 
   public CompletableFuture<Long> timestamp(Backoff backoff) {
-    return askPd(PdClient::tso, backoff)
+    return callPd(PdClient::tso, backoff)
         .thenApply(timestamp -> {
           latestTimestamp.accumulateAndGet(timestamp, Math::max);
           return timestamp;
         });
   }
 
-  /** Returns a new timestamp of at least {@code least}, waiting for the TSO to reach it. */
-  public CompletableFuture<Long> timestampFrom(long least, Backoff backoff) {
+  /** Returns a new timestamp of at least {@code minTs}, waiting for the TSO to reach it. */
+  public CompletableFuture<Long> timestampAtLeast(long minTs, Backoff backoff) {
     return Futures.retry(() ->
         timestamp(backoff)
             .thenCompose(now ->
-                now >= least
+                now >= minTs
                     ? Futures.finish(now)
-                    : Futures.retryAfter(backoff.pause("PD's TSO has not reached " + least))));
+                    : Futures.retryAfter(backoff.pause("PD's TSO has not reached " + minTs))));
   }
 
   /** Returns the greatest timestamp that this client has received; all future ones are above it. */
@@ -107,57 +107,57 @@ public final class Cluster {
   }
 
   /** Repeats a PD request while PD is unavailable, until the backoff's deadline. */
-  public <T> CompletableFuture<T> askPd(
+  public <T> CompletableFuture<T> callPd(
       Function<PdClient, CompletableFuture<T>> request, Backoff backoff) {
     if (closed) {
-      return failedFuture(backoff.closed());
+      return failedFuture(backoff.closedException());
     }
     return backoff
         .awaitPd(request.apply(pd))
         .exceptionallyCompose(
-            failure -> onPdFailure(failure, backoff).thenCompose(again -> askPd(request, backoff)));
+            failure -> onPdFailure(failure, backoff).thenCompose(unused -> callPd(request, backoff)));
   }
 
   /** Backs off if the failure is transient, and otherwise fails with the error for the caller. */
   CompletableFuture<Void> onPdFailure(Throwable failure, Backoff backoff) {
-    if (!(Futures.unwrap(failure) instanceof PdException refusal)) {
+    if (!(Futures.unwrap(failure) instanceof PdException pdError)) {
       return failedFuture(failure);
     }
-    if (refusal.category() == ErrorCategory.RETRY_LATER || closed) {
-      return backoff.pause(pdFailure("PD: " + refusal.getMessage()), refusal);
+    if (pdError.category() == ErrorCategory.RETRY_LATER || closed) {
+      return backoff.pause(describePdFailure("PD: " + pdError.getMessage()), pdError);
     }
-    boolean denied = refusal.kind() == PdException.Kind.PERMISSION_DENIED;
+    boolean denied = pdError.kind() == PdException.Kind.PERMISSION_DENIED;
     Kind kind = denied ? Kind.PERMISSION_DENIED : Kind.REJECTED;
-    return failedFuture(backoff.failure(kind, "PD: " + refusal.getMessage(), refusal));
+    return failedFuture(backoff.failure(kind, "PD: " + pdError.getMessage(), pdError));
   }
 
   /**
-   * Describes why the PD leader is unreachable, or returns {@code otherwise} if no failure is
+   * Describes why the PD leader is unreachable, or returns {@code fallback} if no failure is
    * known.
    */
-  String pdFailure(String otherwise) {
+  String describePdFailure(String fallback) {
     return pd.leaderFailure()
         .map(failure ->
-            "cannot reach PD's leader at " + failure + remedy(failure.split(": ", 2)[0], PD_REMEDY))
-        .orElse(otherwise);
+            "cannot reach PD's leader at " + failure + unreachableHint(failure.split(": ", 2)[0], PD_HINT))
+        .orElse(fallback);
   }
 
   /**
    * Returns a troubleshooting hint for an unreachable address. An address that the application
    * supplied cannot be wrongly advertised, and may already be a gateway's. Once a store has
    * responded, advertised addresses are known to be reachable, so an outage is the likely cause.
-   * Otherwise returns {@code ifAdvertised}.
+   * Otherwise returns {@code advertisedAddressHint}.
    */
-  String remedy(String address, String ifAdvertised) {
+  String unreachableHint(String address, String advertisedAddressHint) {
     if (endpoints.contains(ChannelPool.withoutScheme(address))) {
       return "; check that the gateway or PD member at that address is running";
     }
-    return storeHasAnswered ? "; check that it is running" : ifAdvertised;
+    return storeHasResponded ? "; check that it is running" : advertisedAddressHint;
   }
 
   void onStoreResponse() {
-    if (!storeHasAnswered) { // Keeps the hot path from writing to a shared cache line.
-      storeHasAnswered = true;
+    if (!storeHasResponded) { // Keeps the hot path from writing to a shared cache line.
+      storeHasResponded = true;
     }
   }
 

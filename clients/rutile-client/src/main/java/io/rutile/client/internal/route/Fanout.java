@@ -21,21 +21,21 @@ import java.util.function.ToIntFunction;
  * Splits an operation on many keys into batches by region and size, and sends them in parallel. A
  * batch that has to be retried is split again, because its region may have changed. Immutable.
  *
- * @param keyOf returns an item's request key
- * @param bytesOf returns an item's size in a request
+ * @param keyFunction returns an item's request key
+ * @param sizeFunction returns an item's size in a request
  * @param parallelism the maximum number of batches in flight
- * @param bounded whether the keys of one region may be split into several batches
+ * @param limitBatchSize whether the keys of one region may be split into several batches
  */
 public record Fanout<T>(
     Router router,
-    Function<T, byte[]> keyOf,
-    ToIntFunction<T> bytesOf,
+    Function<T, byte[]> keyFunction,
+    ToIntFunction<T> sizeFunction,
     int parallelism,
-    boolean bounded) {
+    boolean limitBatchSize) {
   /** Far below the limit of a Raft entry, 8 MiB by default. */
-  private static final int BATCH_BYTES = 512 << 10;
+  private static final int MAX_BATCH_BYTES = 512 << 10;
 
-  private static final int BATCH_ITEMS = 1024;
+  private static final int MAX_BATCH_ITEMS = 1024;
   private static final int DEFAULT_PARALLELISM = 16;
 
   /** One attempt at one batch. */
@@ -48,8 +48,8 @@ public record Fanout<T>(
   private record Batch<T>(Route route, List<T> items) {}
 
   public static <T> Fanout<T> of(
-      Router router, Function<T, byte[]> keyOf, ToIntFunction<T> bytesOf) {
-    return new Fanout<>(router, keyOf, bytesOf, DEFAULT_PARALLELISM, true);
+      Router router, Function<T, byte[]> keyFunction, ToIntFunction<T> sizeFunction) {
+    return new Fanout<>(router, keyFunction, sizeFunction, DEFAULT_PARALLELISM, true);
   }
 
   public static Fanout<ByteString> ofKeys(Router router) {
@@ -58,7 +58,7 @@ public record Fanout<T>(
 
   /** Returns a copy that sends one batch at a time, in key order. */
   public Fanout<T> sequential() {
-    return new Fanout<>(router, keyOf, bytesOf, 1, bounded);
+    return new Fanout<>(router, keyFunction, sizeFunction, 1, limitBatchSize);
   }
 
   /**
@@ -66,7 +66,7 @@ public record Fanout<T>(
    * a region.
    */
   public Fanout<T> wholeRegions() {
-    return new Fanout<>(router, keyOf, bytesOf, parallelism, false);
+    return new Fanout<>(router, keyFunction, sizeFunction, parallelism, false);
   }
 
   /** Like {@link #run}, for an RPC whose responses need no retry; {@code handler} may throw. */
@@ -77,11 +77,11 @@ public record Fanout<T>(
       BiConsumer<List<T>, A> handler,
       Backoff backoff) {
     Step<T> step =
-        (route, batch, own) ->
+        (route, batch, batchBackoff) ->
             router
-                .attempt(route, rpc, context -> request.apply(context, batch), own)
+                .attempt(route, rpc, context -> request.apply(context, batch), batchBackoff)
                 .thenApply(response -> {
-                  response.ifPresent(accepted -> handler.accept(batch, accepted));
+                  response.ifPresent(value -> handler.accept(batch, value));
                   return response.isPresent();
                 });
     return run(items, backoff, step);
@@ -98,23 +98,23 @@ public record Fanout<T>(
     return split(items, new ArrayList<>(), backoff)
         .thenCompose(batches ->
             batches.size() == 1
-                ? finish(batches.get(0), backoff, step)
-                : runAll(batches, parallelism, batch -> finish(batch, backoff.fork(), step)));
+                ? sendUntilDone(batches.get(0), backoff, step)
+                : runAll(batches, parallelism, batch -> sendUntilDone(batch, backoff.fork(), step)));
   }
 
-  private CompletableFuture<Void> finish(Batch<T> batch, Backoff backoff, Step<T> step) {
+  private CompletableFuture<Void> sendUntilDone(Batch<T> batch, Backoff backoff, Step<T> step) {
     return step.send(batch.route(), batch.items(), backoff)
         .thenCompose(done ->
             done
                 ? completedFuture(null)
                 : split(batch.items(), new ArrayList<>(), backoff)
-                    .thenCompose(parts -> runAll(parts, 1, part -> finish(part, backoff, step))));
+                    .thenCompose(subBatches -> runAll(subBatches, 1, subBatch -> sendUntilDone(subBatch, backoff, step))));
   }
 
   private CompletableFuture<List<Batch<T>>> split(
       List<T> items, List<Batch<T>> batches, Backoff backoff) {
     for (int from = 0; from < items.size(); ) {
-      byte[] key = keyOf.apply(items.get(from));
+      byte[] key = keyFunction.apply(items.get(from));
       Route cached = router.regions().cached(key);
       if (cached == null) {
         int first = from;
@@ -122,23 +122,23 @@ public record Fanout<T>(
             .regions()
             .locate(key, backoff)
             .thenCompose(route -> {
-              int next = cut(items, first, route, batches);
+              int next = addBatch(items, first, route, batches);
               return split(items.subList(next, items.size()), batches, backoff);
             });
       }
-      from = cut(items, from, cached, batches);
+      from = addBatch(items, from, cached, batches);
     }
     return completedFuture(batches);
   }
 
   /** Adds the batch that starts at {@code from}, and returns the index after it. */
-  private int cut(List<T> items, int from, Route route, List<Batch<T>> batches) {
-    long bytes = bytesOf.applyAsInt(items.get(from));
+  private int addBatch(List<T> items, int from, Route route, List<Batch<T>> batches) {
+    long bytes = sizeFunction.applyAsInt(items.get(from));
     int to = from + 1;
     for (; to < items.size(); to++) {
-      bytes += bytesOf.applyAsInt(items.get(to));
-      boolean full = bounded && (bytes > BATCH_BYTES || to - from == BATCH_ITEMS);
-      if (full || !route.contains(keyOf.apply(items.get(to)))) {
+      bytes += sizeFunction.applyAsInt(items.get(to));
+      boolean full = limitBatchSize && (bytes > MAX_BATCH_BYTES || to - from == MAX_BATCH_ITEMS);
+      if (full || !route.contains(keyFunction.apply(items.get(to)))) {
         break;
       }
     }

@@ -19,9 +19,9 @@ public final class Futures {
         .thenCompose(result -> result.isPresent() ? completedFuture(result.get()) : retry(step));
   }
 
-  /** Makes {@link #retry} run another iteration once {@code first} is complete. */
-  public static <T> CompletableFuture<Optional<T>> retryAfter(CompletableFuture<?> first) {
-    return first.thenApply(done -> Optional.empty());
+  /** Makes {@link #retry} run another iteration once {@code backoff} is complete. */
+  public static <T> CompletableFuture<Optional<T>> retryAfter(CompletableFuture<?> backoff) {
+    return backoff.thenApply(done -> Optional.empty());
   }
 
   /** Makes {@link #retry} end with {@code value}. */
@@ -30,12 +30,12 @@ public final class Futures {
   }
 
   /**
-   * For a step of {@link #retry}: applies {@code then} to the response, or retries if there is
+   * For a step of {@link #retry}: applies {@code handler} to the response, or retries if there is
    * none.
    */
   public static <A, T> CompletableFuture<Optional<T>> ifPresent(
-      Optional<A> response, Function<A, CompletableFuture<Optional<T>>> then) {
-    return response.isPresent() ? then.apply(response.get()) : completedFuture(Optional.empty());
+      Optional<A> response, Function<A, CompletableFuture<Optional<T>>> handler) {
+    return response.isPresent() ? handler.apply(response.get()) : completedFuture(Optional.empty());
   }
 
   /** Runs {@code step} until it yields true or fails. */

@@ -34,8 +34,8 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
   }
 
   /** Returns a keyspace without a prefix, for tools that pass complete request keys. */
-  public static Keyspace wholeCluster(APIVersion storage) {
-    return storage == APIVersion.V2 ? new Keyspace(storage, Bytes.EMPTY, true) : TXN_V1;
+  public static Keyspace wholeCluster(APIVersion storageApiVersion) {
+    return storageApiVersion == APIVersion.V2 ? new Keyspace(storageApiVersion, Bytes.EMPTY, true) : TXN_V1;
   }
 
   private static Keyspace v2(byte[] prefix) {
@@ -49,17 +49,17 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
         : Optional.empty();
   }
 
-  public byte[] toRequest(byte[] key) {
+  public byte[] toRequestKey(byte[] key) {
     return prefix.length == 0 ? key : Bytes.concat(prefix, key);
   }
 
-  public List<ByteString> toSortedRequests(Collection<byte[]> keys) {
-    return keys.stream().sorted(Bytes.ORDER).map(key -> unsafeWrap(toRequest(key))).toList();
+  public List<ByteString> toSortedRequestKeys(Collection<byte[]> keys) {
+    return keys.stream().sorted(Bytes.ORDER).map(key -> unsafeWrap(toRequestKey(key))).toList();
   }
 
   /** Converts an upper bound to a request key. An empty bound becomes the end of the keyspace. */
-  public byte[] endToRequest(byte[] end) {
-    return end.length == 0 && prefix.length > 0 ? Bytes.prefixEnd(prefix) : toRequest(end);
+  public byte[] toRequestEndKey(byte[] end) {
+    return end.length == 0 && prefix.length > 0 ? Bytes.prefixEnd(prefix) : toRequestKey(end);
   }
 
   /** Returns the user's key for a request key. */
@@ -80,7 +80,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
   }
 
   /** Encodes a request key like a region bound, for lookups in PD. */
-  public byte[] toRegion(byte[] requestKey) {
+  public byte[] toRegionKey(byte[] requestKey) {
     return encodedBounds ? MemComparable.encode(requestKey) : requestKey;
   }
 
@@ -88,7 +88,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
    * Returns the first request key at or after a region bound. The bound need not be a valid encoded
    * key.
    */
-  byte[] boundToRequest(ByteString bound) {
+  byte[] boundToRequestKey(ByteString bound) {
     return encodedBounds ? MemComparable.ceiling(bound.toByteArray()) : bound.toByteArray();
   }
 }

@@ -21,15 +21,15 @@ public final class MappedCursor implements Cursor {
    * The page being mapped. It stays set if the mapper throws, so that a retry does not skip the
    * page.
    */
-  private Optional<List<Entry>> unmapped = Optional.empty();
+  private Optional<List<Entry>> pendingPage = Optional.empty();
 
   /**
    * @param mapper must preserve the entry's key; receives the value even in a keys-only scan
    */
   public MappedCursor(
-      Function<ScanSpec, Cursor> scans, ScanSpec spec, Function<Entry, Optional<Entry>> mapper) {
+      Function<ScanSpec, Cursor> cursorFactory, ScanSpec spec, Function<Entry, Optional<Entry>> mapper) {
     this.source =
-        scans.apply(new ScanSpec(spec.start(), spec.end(), spec.reverse(), false, Long.MAX_VALUE));
+        cursorFactory.apply(new ScanSpec(spec.start(), spec.end(), spec.reverse(), false, Long.MAX_VALUE));
     this.mapper = mapper;
     this.keysOnly = spec.keysOnly();
     this.remaining = spec.limit();
@@ -40,7 +40,7 @@ public final class MappedCursor implements Cursor {
     return Futures.retry(() ->
         remaining == 0
             ? Futures.finish(List.of())
-            : unmapped
+            : pendingPage
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(source::nextPage)
                 .thenApply(this::map));
@@ -48,14 +48,14 @@ public final class MappedCursor implements Cursor {
 
   /** Returns empty if the mapper drops every entry of the page. */
   private Optional<List<Entry>> map(List<Entry> page) {
-    unmapped = Optional.of(page);
+    pendingPage = Optional.of(page);
     List<Entry> kept = new ArrayList<>();
     for (int i = 0; i < page.size() && kept.size() < remaining; i++) {
       mapper
           .apply(page.get(i))
           .ifPresent(entry -> kept.add(keysOnly ? new Entry(entry.key(), Bytes.EMPTY) : entry));
     }
-    unmapped = Optional.empty();
+    pendingPage = Optional.empty();
     remaining -= kept.size();
     return kept.isEmpty() && !page.isEmpty() ? Optional.empty() : Optional.of(kept);
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RegionCache {
   /** How long an unreachable store is skipped, even if followers still report it as the leader. */
-  private static final long AVOIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long AVOID_STORE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Cluster cluster;
   private final Keyspace keyspace;
@@ -52,7 +52,7 @@ public final class RegionCache {
     if (cached != null) {
       return completedFuture(cached);
     }
-    byte[] regionKey = keyspace.toRegion(key);
+    byte[] regionKey = keyspace.toRegionKey(key);
     return load(pd -> pd.getRegion(regionKey), backoff);
   }
 
@@ -78,7 +78,7 @@ public final class RegionCache {
     if (!route.reaches(end)) {
       return backoff
           .pause("PD's region map has a gap")
-          .thenCompose(again -> locateBefore(end, backoff));
+          .thenCompose(unused -> locateBefore(end, backoff));
     }
     if (Bytes.compare(route.start(), end) < 0) {
       return completedFuture(route);
@@ -92,7 +92,7 @@ public final class RegionCache {
       Function<PdClient, CompletableFuture<Optional<RegionInfo>>> lookup, Backoff backoff) {
     return Futures.retry(() ->
         cluster
-            .askPd(lookup, backoff)
+            .callPd(lookup, backoff)
             .thenApply(found -> found.flatMap(this::insert))
             .thenCompose(route ->
                 route.isPresent()
@@ -121,8 +121,8 @@ public final class RegionCache {
       return Optional.empty();
     }
     Peer leader = info.leader();
-    Route named = new Route(meta, leader != null ? leader : meta.getPeers(0), keyspace);
-    Route route = isAvoided(named.leader()) ? named.withNextPeer(this::isAvoided) : named;
+    Route reported = new Route(meta, leader != null ? leader : meta.getPeers(0), keyspace);
+    Route route = isAvoided(reported.leader()) ? reported.withNextPeer(this::isAvoided) : reported;
     insert(route);
     return Optional.of(route);
   }
@@ -138,8 +138,8 @@ public final class RegionCache {
 
   /** Returns the address of a store. Fails with a {@link PdException} if the lookup in PD fails. */
   public CompletableFuture<String> address(long storeId) {
-    CompletableFuture<String> known = addresses.get(storeId);
-    return known != null ? known : loadAddress(storeId);
+    CompletableFuture<String> cachedAddress = addresses.get(storeId);
+    return cachedAddress != null ? cachedAddress : loadAddress(storeId);
   }
 
   private CompletableFuture<String> loadAddress(long storeId) {
@@ -163,12 +163,12 @@ public final class RegionCache {
    * Records that the route's leader is unreachable. Reloads the store's address, which may have
    * changed, and tries the next peer, which may be the new leader.
    */
-  public void unreachable(Route route) {
-    unreachable(route.leader());
+  public void markUnreachable(Route route) {
+    markUnreachable(route.leader());
     tryNextPeer(route);
   }
 
-  void unreachable(Peer peer) {
+  void markUnreachable(Peer peer) {
     unreachableSinceNanos.put(peer.getStoreId(), cluster.clock().monotonicNanos());
     loadAddress(peer.getStoreId());
   }
@@ -191,7 +191,7 @@ public final class RegionCache {
 
   boolean isAvoided(Peer peer) {
     Long since = unreachableSinceNanos.get(peer.getStoreId());
-    return since != null && cluster.clock().monotonicNanos() - since < AVOIDED_NANOS;
+    return since != null && cluster.clock().monotonicNanos() - since < AVOID_STORE_NANOS;
   }
 
   /** Replaces a region by those that a store reported, assuming that the same store leads them. */
@@ -207,11 +207,11 @@ public final class RegionCache {
 
   /** Lets concurrent lookups of one ID share a request to PD. */
   private static final class SharedLookups<T> {
-    private final Map<Long, CompletableFuture<T>> running = new ConcurrentHashMap<>();
+    private final Map<Long, CompletableFuture<T>> inFlight = new ConcurrentHashMap<>();
 
     CompletableFuture<T> get(long id, Supplier<CompletableFuture<T>> lookup) {
-      CompletableFuture<T> shared = running.computeIfAbsent(id, key -> lookup.get());
-      return shared.whenComplete((result, failure) -> running.remove(id, shared));
+      CompletableFuture<T> shared = inFlight.computeIfAbsent(id, key -> lookup.get());
+      return shared.whenComplete((result, failure) -> inFlight.remove(id, shared));
     }
   }
 }

@@ -27,7 +27,7 @@ public final class RegionCursor implements Cursor {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int FIRST_PAGE_ENTRIES = 32;
 
-  private static final int PAGE_ENTRIES_MAX = 4096;
+  private static final int MAX_PAGE_ENTRIES = 4096;
 
   /**
    * TiKV needs an upper bound for a reverse scan. This key sorts above all keys within TiKV's size
@@ -42,12 +42,12 @@ public final class RegionCursor implements Cursor {
   /**
    * The bounds and limit of one scan request. In a reverse scan, {@code from} is the upper bound.
    *
-   * @param shared whether the request may use the batch stream that all requests share
+   * @param useSharedStream whether the request may use the batch stream that all requests share
    */
-  public record Page(ByteString from, ByteString to, int limit, boolean shared) {
+  public record Page(ByteString from, ByteString to, int limit, boolean useSharedStream) {
     /** Returns the variant of the scan RPC to use for this page. */
-    public <Q extends MessageLite, A> Rpc<Q, A> via(Rpc<Q, A> scan) {
-      return shared ? scan : ResponseLimit.bounded(scan, limit);
+    public <Q extends MessageLite, A> Rpc<Q, A> selectRpc(Rpc<Q, A> scan) {
+      return useSharedStream ? scan : ResponseLimit.withLimit(scan, limit);
     }
   }
 
@@ -69,15 +69,15 @@ public final class RegionCursor implements Cursor {
   private byte[] end;
   private long remaining;
   private int pageEntries;
-  private boolean first = true;
+  private boolean firstPage = true;
 
   public RegionCursor(Router router, ScanSpec spec, Duration timeout, PageReader reader) {
     this.router = router;
     this.timeout = timeout;
     this.reader = reader;
     this.reverse = spec.reverse();
-    this.start = router.keyspace().toRequest(spec.start());
-    byte[] bound = router.keyspace().endToRequest(spec.end());
+    this.start = router.keyspace().toRequestKey(spec.start());
+    byte[] bound = router.keyspace().toRequestEndKey(spec.end());
     this.end = reverse && bound.length == 0 ? ABOVE_ALL_KEYS : bound;
     this.remaining = spec.isEmpty() ? 0 : spec.limit();
     this.pageEntries = remaining <= SHORT_READ_ENTRIES ? SHORT_READ_ENTRIES : FIRST_PAGE_ENTRIES;
@@ -108,9 +108,9 @@ public final class RegionCursor implements Cursor {
     ByteString lower = unsafeWrap(route.contains(start) ? start : route.start());
     ByteString upper = unsafeWrap(Bytes.smallerEnd(end, route.end()));
     int limit = (int) Math.min(pageEntries, remaining);
-    boolean shared = first && ResponseLimit.isShort(limit, backoff);
-    first = false;
-    Page page = new Page(reverse ? upper : lower, reverse ? lower : upper, limit, shared);
+    boolean useSharedStream = firstPage && ResponseLimit.isShort(limit, backoff);
+    firstPage = false;
+    Page page = new Page(reverse ? upper : lower, reverse ? lower : upper, limit, useSharedStream);
     return reader
         .read(route, page, backoff)
         .exceptionallyCompose(failure -> {
@@ -141,8 +141,8 @@ public final class RegionCursor implements Cursor {
       bytes += pair.getKey().size() + pair.getValue().size();
     }
     if (!pairs.isEmpty()) {
-      long fitting = Math.max(1, (long) PAGE_BYTES * pairs.size() / bytes);
-      pageEntries = (int) Math.min(fitting, Math.min(4 * pageEntries, PAGE_ENTRIES_MAX));
+      long entriesPerPage = Math.max(1, (long) PAGE_BYTES * pairs.size() / bytes);
+      pageEntries = (int) Math.min(entriesPerPage, Math.min(4 * pageEntries, MAX_PAGE_ENTRIES));
     }
     return entries;
   }

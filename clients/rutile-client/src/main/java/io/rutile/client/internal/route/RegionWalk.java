@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Unlike the {@link Router}, it blocks, and waits only through its clock, so that a simulation
  * can run it. Keys are region bounds. Immutable.
  *
- * @param patience the total backoff without progress after which it gives up
+ * @param maxBackoff the total backoff without progress after which it gives up
  */
-public record RegionWalk(Regions regions, Clock clock, Duration patience) {
+public record RegionWalk(RegionSource regions, Clock clock, Duration maxBackoff) {
   private static final int PAGE_REGIONS = 128;
-  private static final long LARGEST_PAUSE_MILLIS = 500;
+  private static final long MAX_PAUSE_MILLIS = 500;
 
   /** PD's region map. */
   @FunctionalInterface
-  public interface Regions {
+  public interface RegionSource {
     /**
      * Returns up to {@code limit} regions of [start, end), in key order. An empty {@code end} means
      * unbounded.
@@ -65,25 +65,25 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
   public Optional<String> run(byte[] start, byte[] end, Visitor visitor) {
     Deque<RegionInfo> page = new ArrayDeque<>();
     byte[] from = start;
-    Duration paused = Duration.ZERO;
+    Duration totalBackoff = Duration.ZERO;
     for (int pauses = 0; ; ) {
-      Optional<String> refusal = visitNext(page, from, end, visitor);
-      if (refusal.isEmpty()) {
+      Optional<String> failure = visitNext(page, from, end, visitor);
+      if (failure.isEmpty()) {
         from = page.remove().region().getEndKey().toByteArray();
-        if (isPast(from, end)) {
-          return refusal;
+        if (reachesEnd(from, end)) {
+          return failure;
         }
         pauses = 0;
-        paused = Duration.ZERO;
-      } else if (paused.compareTo(patience) >= 0) {
-        return refusal;
+        totalBackoff = Duration.ZERO;
+      } else if (totalBackoff.compareTo(maxBackoff) >= 0) {
+        return failure;
       } else {
         long now = clock.monotonicNanos();
-        Duration delay = Backoff.delay(pauses++, LARGEST_PAUSE_MILLIS, now);
+        Duration delay = Backoff.delay(pauses++, MAX_PAUSE_MILLIS, now);
         if (!clock.awaitMonotonic(now + delay.toNanos())) {
           return Optional.of("interrupted");
         }
-        paused = paused.plus(delay);
+        totalBackoff = totalBackoff.plus(delay);
         page.clear();
       }
     }
@@ -123,7 +123,7 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
     return Bytes.inRange(key, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
   }
 
-  private static boolean isPast(byte[] regionEnd, byte[] end) {
+  private static boolean reachesEnd(byte[] regionEnd, byte[] end) {
     return regionEnd.length == 0 || (end.length > 0 && Bytes.compare(regionEnd, end) >= 0);
   }
 
@@ -134,7 +134,7 @@ public record RegionWalk(Regions regions, Clock clock, Duration patience) {
       List<RegionInfo> page = regions.scan(from, end, PAGE_REGIONS);
       page.forEach(info -> found.add(info.region()));
       from = page.isEmpty() ? Bytes.EMPTY : found.get(found.size() - 1).getEndKey().toByteArray();
-      if (isPast(from, end)) {
+      if (reachesEnd(from, end)) {
         return found;
       }
     }

@@ -23,10 +23,10 @@ public enum Replica {
   Context context(Route route, Predicate<Peer> avoided, int sequence) {
     List<Peer> eligible = new ArrayList<>();
     for (Peer peer : route.meta().getPeersList()) {
-      boolean leads = peer.getId() == route.leader().getId();
+      boolean isLeader = peer.getId() == route.leader().getId();
       // A learner may still be empty, or belong to TiFlash.
       boolean hasData = peer.getRole() == PeerRole.Voter && !peer.getIsWitness();
-      if (hasData && !avoided.test(peer) && (this == STALE || leads == (this == LEADER))) {
+      if (hasData && !avoided.test(peer) && (this == STALE || isLeader == (this == LEADER))) {
         eligible.add(peer);
       }
     }

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** Thrown when a request fails and no further retry can help. */
 public final class RequestException extends RutileException {
   /** The prefix of a store's error text when it denies a command. */
-  private static final String DENIED = "PERMISSION_DENIED";
+  private static final String PERMISSION_DENIED_PREFIX = "PERMISSION_DENIED";
 
   /** The prefix of the error when a PD outage leaves an API V2 raw write without a timestamp. */
-  private static final String PD_DOWN = "no leader among PD members";
+  private static final String PD_DOWN_PREFIX = "no leader among PD members";
 
   /** What the caller can conclude. */
   public enum Kind {
@@ -60,11 +60,11 @@ public final class RequestException extends RutileException {
   }
 
   /** Converts the error text of a store's response. */
-  public static RequestException refusal(String error) {
-    if (isDenial(error)) {
+  public static RequestException fromStoreError(String error) {
+    if (isPermissionDenied(error)) {
       return new RequestException(Kind.PERMISSION_DENIED, error);
     }
-    if (error.startsWith(PD_DOWN)) {
+    if (error.startsWith(PD_DOWN_PREFIX)) {
       return new RequestException(Kind.TIMEOUT, "the store cannot reach PD: " + error);
     }
     return new RequestException(Kind.REJECTED, error + hint(error));
@@ -90,16 +90,16 @@ public final class RequestException extends RutileException {
 
   /**
    * Creates the failure of a write that had an unanswered attempt, and whose last attempt failed
-   * with kind {@code last}.
+   * with kind {@code lastKind}.
    */
-  static RequestException undetermined(Kind last, String message, @Nullable Throwable cause) {
+  static RequestException undetermined(Kind lastKind, String message, @Nullable Throwable cause) {
     RequestException failure = new RequestException(Kind.UNDETERMINED, message, cause);
-    failure.denied = last == Kind.PERMISSION_DENIED;
+    failure.denied = lastKind == Kind.PERMISSION_DENIED;
     return failure;
   }
 
   /** Returns this failure as a definite one, for a request that cannot commit anything. */
-  public RequestException withoutDoubt() {
+  public RequestException asDefinite() {
     if (kind != Kind.UNDETERMINED) {
       return this;
     }
@@ -127,14 +127,14 @@ public final class RequestException extends RutileException {
     return token;
   }
 
-  static boolean isDenial(String error) {
-    return error.startsWith(DENIED);
+  static boolean isPermissionDenied(String error) {
+    return error.startsWith(PERMISSION_DENIED_PREFIX);
   }
 
   /** Returns whether a future's failure is of one of these kinds. */
-  public static boolean is(Throwable failure, Kind... kinds) {
-    return Futures.unwrap(failure) instanceof RequestException known
-        && List.of(kinds).contains(known.kind);
+  public static boolean hasKind(Throwable failure, Kind... kinds) {
+    return Futures.unwrap(failure) instanceof RequestException e
+        && List.of(kinds).contains(e.kind);
   }
 
   public Kind kind() {

@@ -21,45 +21,45 @@ public final class ResponseLimit {
   /** A read of up to this many entries is short. */
   static final int SHORT_READ_ENTRIES = 128;
 
-  private static final int RESPONSE_BYTES_MAX = 16 << 20;
+  private static final int MAX_RESPONSE_BYTES = 16 << 20;
   private static final int SHRINK_FACTOR = 4;
 
   private ResponseLimit() {}
 
-  /** Returns the variant of {@code rpc} to use for a request that reads {@code keys} keys. */
+  /** Returns the variant of {@code rpc} to use for a request that reads {@code keyCount} keys. */
   public static <Q extends MessageLite, A> Rpc<Q, A> forBatch(
-      Rpc<Q, A> rpc, int keys, Backoff backoff) {
-    return isShort(keys, backoff) ? rpc : bounded(rpc, keys);
+      Rpc<Q, A> rpc, int keyCount, Backoff backoff) {
+    return isShort(keyCount, backoff) ? rpc : withLimit(rpc, keyCount);
   }
 
   static boolean isShort(int entries, Backoff backoff) {
-    return entries <= SHORT_READ_ENTRIES && !backoff.retrying();
+    return entries <= SHORT_READ_ENTRIES && !backoff.isRetry();
   }
 
   /**
    * Returns {@code rpc} as a unary call with a response limit. A single entry cannot be split, so
    * its size is not limited.
    */
-  static <Q extends MessageLite, A> Rpc<Q, A> bounded(Rpc<Q, A> rpc, int entries) {
-    return rpc.unary(entries == 1 ? Integer.MAX_VALUE : RESPONSE_BYTES_MAX);
+  static <Q extends MessageLite, A> Rpc<Q, A> withLimit(Rpc<Q, A> rpc, int entries) {
+    return rpc.unary(entries == 1 ? Integer.MAX_VALUE : MAX_RESPONSE_BYTES);
   }
 
   /** Wraps a step so that a batch whose response is too large is split and resent. */
-  public static <T> Fanout.Step<T> splitting(Fanout<T> fanout, Fanout.Step<T> step) {
+  public static <T> Fanout.Step<T> withSplitOnOversize(Fanout<T> fanout, Fanout.Step<T> step) {
     return (route, batch, backoff) ->
         step.send(route, batch, backoff)
             .exceptionallyCompose(failure -> {
               if (batch.size() == 1 || !isExceeded(failure)) {
                 return failedFuture(failure);
               }
-              List<List<T>> smaller = Lists.partition(batch, shrink(batch.size()));
+              List<List<T>> subBatches = Lists.partition(batch, shrink(batch.size()));
               // The smaller batches count as retries, so even short ones are not sent on the shared
               // stream.
               return backoff
                   .redirect("the response is too large")
-                  .thenCompose(due ->
+                  .thenCompose(unused ->
                       Fanout.runAll(
-                          smaller, 1, keys -> fanout.run(keys, backoff, splitting(fanout, step))))
+                          subBatches, 1, keys -> fanout.run(keys, backoff, withSplitOnOversize(fanout, step))))
                   .thenApply(done -> true);
             });
   }
@@ -74,7 +74,7 @@ public final class ResponseLimit {
    */
   static boolean isExceeded(Throwable failure) {
     String message = String.valueOf(Futures.unwrap(failure).getMessage());
-    return RequestException.is(failure, Kind.REJECTED, Kind.UNDETERMINED)
+    return RequestException.hasKind(failure, Kind.REJECTED, Kind.UNDETERMINED)
         && (message.contains("request is too large") || message.contains(Rpc.MESSAGE_TOO_LARGE));
   }
 }

@@ -18,23 +18,23 @@ public final class Route {
   private final Context context;
 
   /** How many peers have been tried without success since PD named the leader. */
-  private final int misses;
+  private final int failedAttempts;
 
   public Route(Region meta, Peer leader, Keyspace keyspace) {
     this(
         meta,
-        keyspace.boundToRequest(meta.getStartKey()),
-        keyspace.boundToRequest(meta.getEndKey()),
+        keyspace.boundToRequestKey(meta.getStartKey()),
+        keyspace.boundToRequestKey(meta.getEndKey()),
         contextOf(meta, leader).toBuilder().setApiVersion(keyspace.apiVersion()).build(),
         0);
   }
 
-  private Route(Region meta, byte[] start, byte[] end, Context context, int misses) {
+  private Route(Region meta, byte[] start, byte[] end, Context context, int failedAttempts) {
     this.meta = meta;
     this.start = start;
     this.end = end;
     this.context = context;
-    this.misses = misses;
+    this.failedAttempts = failedAttempts;
   }
 
   /** Builds the request context for a peer of a region. */
@@ -87,7 +87,7 @@ public final class Route {
   }
 
   Route withLeader(Peer leader) {
-    return withPeer(leader, misses);
+    return withPeer(leader, failedAttempts);
   }
 
   /**
@@ -100,20 +100,20 @@ public final class Route {
     for (int step = 1; step < peers; step++) {
       Peer candidate = meta.getPeers((current + step) % peers);
       if (candidate.getRole() != PeerRole.Learner && !avoided.test(candidate)) {
-        return withPeer(candidate, misses + 1);
+        return withPeer(candidate, failedAttempts + 1);
       }
     }
-    return withPeer(leader(), misses + 1);
+    return withPeer(leader(), failedAttempts + 1);
   }
 
   /**
    * Returns whether as many attempts have failed as there are peers, so that it is time to ask PD.
    */
   boolean isExhausted() {
-    return misses >= meta.getPeersCount();
+    return failedAttempts >= meta.getPeersCount();
   }
 
-  private Route withPeer(Peer peer, int newMisses) {
-    return new Route(meta, start, end, context.toBuilder().setPeer(peer).build(), newMisses);
+  private Route withPeer(Peer peer, int newFailedAttempts) {
+    return new Route(meta, start, end, context.toBuilder().setPeer(peer).build(), newFailedAttempts);
   }
 }

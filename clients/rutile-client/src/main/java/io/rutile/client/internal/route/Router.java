@@ -42,8 +42,8 @@ public final class Router {
   }
 
   /** Returns a router for reads that shares this one's cache. */
-  public Router readingFrom(Replica first) {
-    return first == replica ? this : new Router(this, first);
+  public Router readingFrom(Replica preferred) {
+    return preferred == replica ? this : new Router(this, preferred);
   }
 
   public Cluster cluster() {
@@ -78,7 +78,7 @@ public final class Router {
   public <Q extends MessageLite, A> CompletableFuture<Optional<A>> attempt(
       Route route, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
     Context context =
-        replica == Replica.LEADER || backoff.retrying()
+        replica == Replica.LEADER || backoff.isRetry()
             ? route.context()
             : replica.context(route, regions::isAvoided, replicaReads.getAndIncrement());
     return new Attempt<>(this, route, context, rpc, backoff).run(request);
@@ -87,7 +87,7 @@ public final class Router {
   /** Updates the cache after a region error. Completes when a retry is due. */
   public CompletableFuture<Void> onRegionError(Route route, Error error, Backoff backoff) {
     String reason = "region " + route.meta().getId() + ": " + error.getMessage();
-    if (RequestException.isDenial(error.getMessage())) {
+    if (RequestException.isPermissionDenied(error.getMessage())) {
       return failedFuture(backoff.failure(Kind.PERMISSION_DENIED, error.getMessage(), null));
     }
     if (error.hasRaftEntryTooLarge()) {
@@ -101,7 +101,7 @@ public final class Router {
       return backoff.redirect(reason);
     }
     if (error.hasStoreNotMatch()) {
-      regions.unreachable(route);
+      regions.markUnreachable(route);
     } else if (!isTemporary(error)) {
       regions.invalidate(route);
     }
@@ -123,10 +123,10 @@ public final class Router {
    * that case the retry goes to the same peer.
    */
   private CompletableFuture<Void> onNotLeader(
-      Route route, NotLeader refusal, String reason, Backoff backoff) {
-    if (!refusal.hasLeader()) {
+      Route route, NotLeader notLeader, String reason, Backoff backoff) {
+    if (!notLeader.hasLeader()) {
       regions.tryNextPeer(route);
-    } else if (regions.updateLeader(route, refusal.getLeader())) {
+    } else if (regions.updateLeader(route, notLeader.getLeader())) {
       return backoff.redirect(reason);
     }
     return backoff.pauseForLeader(reason, null);

@@ -52,10 +52,10 @@ public final class Watchdog {
 
   public void watch(Task task) {
     tasks.add(task);
-    keepTicking();
+    ensureTickScheduled();
   }
 
-  private void keepTicking() {
+  private void ensureTickScheduled() {
     if (!ticking.get() && ticking.compareAndSet(false, true)) {
       schedule(this::tick, TICK_NANOS);
     }
@@ -66,7 +66,7 @@ public final class Watchdog {
     tasks.removeIf(task -> poll(task, now));
     ticking.set(false);
     if (!tasks.isEmpty()) {
-      keepTicking();
+      ensureTickScheduled();
     }
   }
 

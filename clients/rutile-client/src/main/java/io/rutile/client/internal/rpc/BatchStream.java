@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   /** No more commands are added to a message once it has this many bytes. */
-  private static final int MESSAGE_BYTES = 256 << 10;
+  private static final int TARGET_MESSAGE_BYTES = 256 << 10;
 
   private final ClientCall<BatchCommandsRequest, BatchCommandsResponse> call;
   private final Executor sender;
@@ -44,9 +44,9 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   private final Map<Long, Command<?>> inFlight = new HashMap<>();
   private long lastId;
   private boolean flushScheduled;
-  private boolean answered;
+  private boolean receivedResponse;
   private volatile boolean retired;
-  private volatile @Nullable Status closedWith;
+  private volatile @Nullable Status closeStatus;
 
   private BatchStream(Channel channel, Executor sender) {
     this.call = channel.newCall(TikvGrpc.getBatchCommandsMethod(), CallOptions.DEFAULT);
@@ -61,7 +61,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   }
 
   boolean isOpen() {
-    return closedWith == null;
+    return closeStatus == null;
   }
 
   /** Closes the stream as soon as no command is waiting, so that none becomes undetermined. */
@@ -75,21 +75,21 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
       return;
     }
     synchronized (this) {
-      if (closedWith != null || !queued.isEmpty() || !inFlight.isEmpty()) {
+      if (closeStatus != null || !queued.isEmpty() || !inFlight.isEmpty()) {
         return;
       }
-      closedWith = Status.UNAVAILABLE.withDescription("reconnecting");
+      closeStatus = Status.UNAVAILABLE.withDescription("reconnecting");
     }
     sender.execute(() -> call.cancel("reconnecting", null));
   }
 
-  <Q, A> Call<A> send(Rpc.Slot<Q, A> slot, Q request) {
+  <Q, A> Call<A> send(Rpc.BatchCodec<Q, A> codec, Q request) {
     Command<A> command =
-        new Command<>(slot.request().apply(Request.newBuilder(), request).build(), slot.response());
+        new Command<>(codec.request().apply(Request.newBuilder(), request).build(), codec.response());
     Status closed;
     boolean schedule = false;
     synchronized (this) {
-      closed = closedWith;
+      closed = closeStatus;
       if (closed == null) {
         command.id = ++lastId;
         queued.put(command.id, command);
@@ -126,7 +126,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     }
     BatchCommandsRequest.Builder message = BatchCommandsRequest.newBuilder();
     Iterator<Command<?>> commands = queued.values().iterator();
-    for (int bytes = 0; bytes < MESSAGE_BYTES && commands.hasNext(); ) {
+    for (int bytes = 0; bytes < TARGET_MESSAGE_BYTES && commands.hasNext(); ) {
       Command<?> command = commands.next();
       commands.remove();
       command.markSent();
@@ -146,7 +146,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   public void onMessage(BatchCommandsResponse message) {
     @Nullable Command<?>[] commands = new Command<?>[message.getRequestIdsCount()];
     synchronized (this) {
-      answered = true;
+      receivedResponse = true;
       for (int i = 0; i < commands.length; i++) {
         commands[i] = inFlight.remove(message.getRequestIds(i));
       }
@@ -154,7 +154,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     for (int i = 0; i < commands.length; i++) {
       Command<?> command = commands[i];
       if (command != null) {
-        command.answer(message.getResponses(i));
+        command.onResponse(message.getResponses(i));
       }
     }
     closeIfDrained();
@@ -165,11 +165,11 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     List<Command<?>> unanswered;
     Status failure;
     synchronized (this) {
-      failure = failureOfCommands(status);
-      closedWith = failure;
+      failure = commandFailureStatus(status);
+      closeStatus = failure;
       unanswered = new ArrayList<>(inFlight.values());
       if (failure.getCode() != Status.Code.UNIMPLEMENTED) {
-        unanswered.forEach(Command::markCutOff);
+        unanswered.forEach(Command::markInFlightWhenStreamEnded);
       }
       unanswered.addAll(queued.values());
       inFlight.clear();
@@ -183,13 +183,13 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
    * rejected the stream before answering any command, since a new stream would be rejected too.
    * Otherwise the commands may be resent.
    */
-  private Status failureOfCommands(Status status) {
+  private Status commandFailureStatus(Status status) {
     Status.Code code = status.getCode();
-    boolean refused =
+    boolean rejected =
         code == Status.Code.PERMISSION_DENIED
             || code == Status.Code.UNAUTHENTICATED
             || code == Status.Code.UNIMPLEMENTED;
-    if (code == Status.Code.UNAVAILABLE || (refused && !answered)) {
+    if (code == Status.Code.UNAVAILABLE || (rejected && !receivedResponse)) {
       return status;
     }
     return Status.UNAVAILABLE
@@ -208,7 +208,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
       this.unwrap = unwrap;
     }
 
-    void answer(Response response) {
+    void onResponse(Response response) {
       if (response.getCmdCase().getNumber() == request.getCmdCase().getNumber()) {
         complete(unwrap.apply(response));
       } else if (response.getCmdCase() == Response.CmdCase.CMD_NOT_SET) {

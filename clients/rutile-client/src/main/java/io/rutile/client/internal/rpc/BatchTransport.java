@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * stream down by exceeding the store's message limit. The streams end with the channels.
  */
 public final class BatchTransport implements Transport {
-  private static final int BATCHED_BYTES_MAX = 1 << 20;
+  private static final int MAX_BATCHED_BYTES = 1 << 20;
 
   private final ChannelPool channels;
   private final EventLoops loops;
@@ -28,10 +28,10 @@ public final class BatchTransport implements Transport {
 
   @Override
   public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
-    Rpc.Slot<Q, A> slot = rpc.slot();
-    return slot == null || request.getSerializedSize() > BATCHED_BYTES_MAX
+    Rpc.BatchCodec<Q, A> codec = rpc.batchCodec();
+    return codec == null || request.getSerializedSize() > MAX_BATCHED_BYTES
         ? unary.send(store, rpc, request)
-        : stream(store).send(slot, request);
+        : stream(store).send(codec, request);
   }
 
   @Override

@@ -9,13 +9,13 @@ import java.util.concurrent.CompletableFuture;
  */
 public abstract class Call<A> extends CompletableFuture<A> {
   private volatile boolean sent;
-  private volatile boolean cutOff;
+  private volatile boolean inFlightWhenStreamEnded;
 
   /**
    * Returns whether the request was handed to a connection. If a failed call was not, it had no
    * effect.
    */
-  public final boolean sent() {
+  public final boolean wasSent() {
     return sent;
   }
 
@@ -27,12 +27,12 @@ public abstract class Call<A> extends CompletableFuture<A> {
    * Returns whether the request was in flight on a stream that ended. It may then have taken effect
    * even if its status is a denial, which can end a stream at any time.
    */
-  public final boolean wasCutOff() {
-    return cutOff;
+  public final boolean wasInFlightWhenStreamEnded() {
+    return inFlightWhenStreamEnded;
   }
 
-  final void markCutOff() {
-    cutOff = true;
+  final void markInFlightWhenStreamEnded() {
+    inFlightWhenStreamEnded = true;
   }
 
   final void fail(Status status) {

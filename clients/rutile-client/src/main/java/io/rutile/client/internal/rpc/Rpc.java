@@ -60,24 +60,24 @@ import org.jspecify.annotations.Nullable;
  * An RPC that is addressed to a region.
  *
  * @param regionErrorField returns a response's region error, or the default instance if it has none
- * @param slot the mapping to {@code BatchCommands}; null if this RPC cannot be batched
- * @param responseBytesMax the response size above which a unary call fails with OUT_OF_RANGE
+ * @param batchCodec the mapping to {@code BatchCommands}; null if this RPC cannot be batched
+ * @param maxResponseBytes the response size above which a unary call fails with OUT_OF_RANGE
  */
 public record Rpc<Q extends MessageLite, A>(
     MethodDescriptor<Q, A> method,
     Function<A, Error> regionErrorField,
-    @Nullable Slot<Q, A> slot,
+    @Nullable BatchCodec<Q, A> batchCodec,
     Resend resend,
-    int responseBytesMax) {
+    int maxResponseBytes) {
   /** The error text with which gRPC, and therefore a gateway, rejects an oversized message. */
   public static final String MESSAGE_TOO_LARGE = "gRPC message exceeds maximum size";
 
   public Rpc(
       MethodDescriptor<Q, A> method,
       Function<A, Error> regionErrorField,
-      @Nullable Slot<Q, A> slot,
+      @Nullable BatchCodec<Q, A> batchCodec,
       Resend resend) {
-    this(method, regionErrorField, slot, resend, Integer.MAX_VALUE);
+    this(method, regionErrorField, batchCodec, resend, Integer.MAX_VALUE);
   }
 
   /** What to do about a request that was sent but not answered. */
@@ -91,26 +91,26 @@ public record Rpc<Q extends MessageLite, A>(
   }
 
   /** Wraps a request in a {@code BatchCommands} item, and unwraps its response. */
-  public record Slot<Q, A>(
+  public record BatchCodec<Q, A>(
       BiFunction<Request.Builder, Q, Request.Builder> request, Function<Response, A> response) {}
 
   public static final Rpc<RawGetRequest, RawGetResponse> RAW_GET =
       new Rpc<>(
           TikvGrpc.getRawGetMethod(),
           RawGetResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawGet, Response::getRawGet),
+          new BatchCodec<>(Request.Builder::setRawGet, Response::getRawGet),
           Resend.SAFE);
   public static final Rpc<RawBatchGetRequest, RawBatchGetResponse> RAW_BATCH_GET =
       new Rpc<>(
           TikvGrpc.getRawBatchGetMethod(),
           RawBatchGetResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawBatchGet, Response::getRawBatchGet),
+          new BatchCodec<>(Request.Builder::setRawBatchGet, Response::getRawBatchGet),
           Resend.SAFE);
   public static final Rpc<RawScanRequest, RawScanResponse> RAW_SCAN =
       new Rpc<>(
           TikvGrpc.getRawScanMethod(),
           RawScanResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawScan, Response::getRawScan),
+          new BatchCodec<>(Request.Builder::setRawScan, Response::getRawScan),
           Resend.SAFE);
   public static final Rpc<RawGetKeyTTLRequest, RawGetKeyTTLResponse> RAW_GET_TTL =
       new Rpc<>(
@@ -122,31 +122,31 @@ public record Rpc<Q extends MessageLite, A>(
       new Rpc<>(
           TikvGrpc.getRawPutMethod(),
           RawPutResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawPut, Response::getRawPut),
+          new BatchCodec<>(Request.Builder::setRawPut, Response::getRawPut),
           Resend.IN_DOUBT);
   public static final Rpc<RawBatchPutRequest, RawBatchPutResponse> RAW_BATCH_PUT =
       new Rpc<>(
           TikvGrpc.getRawBatchPutMethod(),
           RawBatchPutResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawBatchPut, Response::getRawBatchPut),
+          new BatchCodec<>(Request.Builder::setRawBatchPut, Response::getRawBatchPut),
           Resend.IN_DOUBT);
   public static final Rpc<RawDeleteRequest, RawDeleteResponse> RAW_DELETE =
       new Rpc<>(
           TikvGrpc.getRawDeleteMethod(),
           RawDeleteResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawDelete, Response::getRawDelete),
+          new BatchCodec<>(Request.Builder::setRawDelete, Response::getRawDelete),
           Resend.IN_DOUBT);
   public static final Rpc<RawBatchDeleteRequest, RawBatchDeleteResponse> RAW_BATCH_DELETE =
       new Rpc<>(
           TikvGrpc.getRawBatchDeleteMethod(),
           RawBatchDeleteResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawBatchDelete, Response::getRawBatchDelete),
+          new BatchCodec<>(Request.Builder::setRawBatchDelete, Response::getRawBatchDelete),
           Resend.IN_DOUBT);
   public static final Rpc<RawDeleteRangeRequest, RawDeleteRangeResponse> RAW_DELETE_RANGE =
       new Rpc<>(
           TikvGrpc.getRawDeleteRangeMethod(),
           RawDeleteRangeResponse::getRegionError,
-          new Slot<>(Request.Builder::setRawDeleteRange, Response::getRawDeleteRange),
+          new BatchCodec<>(Request.Builder::setRawDeleteRange, Response::getRawDeleteRange),
           Resend.IN_DOUBT);
   public static final Rpc<RawCASRequest, RawCASResponse> RAW_CAS =
       new Rpc<>(
@@ -158,91 +158,91 @@ public record Rpc<Q extends MessageLite, A>(
       new Rpc<>(
           TikvGrpc.getKvGetMethod(),
           GetResponse::getRegionError,
-          new Slot<>(Request.Builder::setGet, Response::getGet),
+          new BatchCodec<>(Request.Builder::setGet, Response::getGet),
           Resend.SAFE);
   public static final Rpc<BatchGetRequest, BatchGetResponse> BATCH_GET =
       new Rpc<>(
           TikvGrpc.getKvBatchGetMethod(),
           BatchGetResponse::getRegionError,
-          new Slot<>(Request.Builder::setBatchGet, Response::getBatchGet),
+          new BatchCodec<>(Request.Builder::setBatchGet, Response::getBatchGet),
           Resend.SAFE);
   public static final Rpc<ScanRequest, ScanResponse> SCAN =
       new Rpc<>(
           TikvGrpc.getKvScanMethod(),
           ScanResponse::getRegionError,
-          new Slot<>(Request.Builder::setScan, Response::getScan),
+          new BatchCodec<>(Request.Builder::setScan, Response::getScan),
           Resend.SAFE);
   public static final Rpc<PrewriteRequest, PrewriteResponse> PREWRITE =
       new Rpc<>(
           TikvGrpc.getKvPrewriteMethod(),
           PrewriteResponse::getRegionError,
-          new Slot<>(Request.Builder::setPrewrite, Response::getPrewrite),
+          new BatchCodec<>(Request.Builder::setPrewrite, Response::getPrewrite),
           Resend.IN_DOUBT);
   public static final Rpc<CommitRequest, CommitResponse> COMMIT =
       new Rpc<>(
           TikvGrpc.getKvCommitMethod(),
           CommitResponse::getRegionError,
-          new Slot<>(Request.Builder::setCommit, Response::getCommit),
+          new BatchCodec<>(Request.Builder::setCommit, Response::getCommit),
           Resend.IN_DOUBT);
   public static final Rpc<BatchRollbackRequest, BatchRollbackResponse> BATCH_ROLLBACK =
       new Rpc<>(
           TikvGrpc.getKvBatchRollbackMethod(),
           BatchRollbackResponse::getRegionError,
-          new Slot<>(Request.Builder::setBatchRollback, Response::getBatchRollback),
+          new BatchCodec<>(Request.Builder::setBatchRollback, Response::getBatchRollback),
           Resend.SAFE);
   public static final Rpc<PessimisticLockRequest, PessimisticLockResponse> PESSIMISTIC_LOCK =
       new Rpc<>(
           TikvGrpc.getKvPessimisticLockMethod(),
           PessimisticLockResponse::getRegionError,
-          new Slot<>(Request.Builder::setPessimisticLock, Response::getPessimisticLock),
+          new BatchCodec<>(Request.Builder::setPessimisticLock, Response::getPessimisticLock),
           Resend.IN_DOUBT);
   public static final Rpc<PessimisticRollbackRequest, PessimisticRollbackResponse>
       PESSIMISTIC_ROLLBACK =
           new Rpc<>(
               TikvGrpc.getKVPessimisticRollbackMethod(),
               PessimisticRollbackResponse::getRegionError,
-              new Slot<>(Request.Builder::setPessimisticRollback, Response::getPessimisticRollback),
+              new BatchCodec<>(Request.Builder::setPessimisticRollback, Response::getPessimisticRollback),
               Resend.SAFE);
   public static final Rpc<TxnHeartBeatRequest, TxnHeartBeatResponse> TXN_HEART_BEAT =
       new Rpc<>(
           TikvGrpc.getKvTxnHeartBeatMethod(),
           TxnHeartBeatResponse::getRegionError,
-          new Slot<>(Request.Builder::setTxnHeartBeat, Response::getTxnHeartBeat),
+          new BatchCodec<>(Request.Builder::setTxnHeartBeat, Response::getTxnHeartBeat),
           Resend.SAFE);
   public static final Rpc<CheckTxnStatusRequest, CheckTxnStatusResponse> CHECK_TXN_STATUS =
       new Rpc<>(
           TikvGrpc.getKvCheckTxnStatusMethod(),
           CheckTxnStatusResponse::getRegionError,
-          new Slot<>(Request.Builder::setCheckTxnStatus, Response::getCheckTxnStatus),
+          new BatchCodec<>(Request.Builder::setCheckTxnStatus, Response::getCheckTxnStatus),
           Resend.SAFE);
   public static final Rpc<CheckSecondaryLocksRequest, CheckSecondaryLocksResponse>
       CHECK_SECONDARY_LOCKS =
           new Rpc<>(
               TikvGrpc.getKvCheckSecondaryLocksMethod(),
               CheckSecondaryLocksResponse::getRegionError,
-              new Slot<>(Request.Builder::setCheckSecondaryLocks, Response::getCheckSecondaryLocks),
+              new BatchCodec<>(Request.Builder::setCheckSecondaryLocks, Response::getCheckSecondaryLocks),
               Resend.SAFE);
   public static final Rpc<ScanLockRequest, ScanLockResponse> SCAN_LOCK =
       new Rpc<>(
           TikvGrpc.getKvScanLockMethod(),
           ScanLockResponse::getRegionError,
-          new Slot<>(Request.Builder::setScanLock, Response::getScanLock),
+          new BatchCodec<>(Request.Builder::setScanLock, Response::getScanLock),
           Resend.SAFE);
   public static final Rpc<ResolveLockRequest, ResolveLockResponse> RESOLVE_LOCK =
       new Rpc<>(
           TikvGrpc.getKvResolveLockMethod(),
           ResolveLockResponse::getRegionError,
-          new Slot<>(Request.Builder::setResolveLock, Response::getResolveLock),
+          new BatchCodec<>(Request.Builder::setResolveLock, Response::getResolveLock),
           Resend.SAFE);
 
   /** Returns this RPC, but never resent. */
   public Rpc<Q, A> atMostOnce() {
-    return new Rpc<>(method, regionErrorField, slot, Resend.NEVER, responseBytesMax);
+    return new Rpc<>(method, regionErrorField, batchCodec, Resend.NEVER, maxResponseBytes);
   }
 
   /** Returns this RPC as a unary call with a limit on the response size. */
-  public Rpc<Q, A> unary(int responseBytes) {
-    return new Rpc<>(method, regionErrorField, null, resend, responseBytes);
+  public Rpc<Q, A> unary(int limitBytes) {
+    return new Rpc<>(method, regionErrorField, null, resend, limitBytes);
   }
 
   public @Nullable Error regionError(A response) {

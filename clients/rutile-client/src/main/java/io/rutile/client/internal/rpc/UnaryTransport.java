@@ -15,18 +15,18 @@ import io.rutile.rpc.channel.ServerTarget;
 public record UnaryTransport(ChannelPool channels) implements Transport {
   @Override
   public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
-    return new UnaryCall<>(channels.channel(store), rpc.method(), request, rpc.responseBytesMax());
+    return new UnaryCall<>(channels.channel(store), rpc.method(), request, rpc.maxResponseBytes());
   }
 
   private static final class UnaryCall<Q, A> extends Call<A> {
     private final ClientCall<Q, A> call;
-    private final int responseBytesMax;
+    private final int maxResponseBytes;
 
     /** Owned by the event loop. */
     private long responseBytes;
 
-    UnaryCall(Channel channel, MethodDescriptor<Q, A> method, Q request, int responseBytesMax) {
-      this.responseBytesMax = responseBytesMax;
+    UnaryCall(Channel channel, MethodDescriptor<Q, A> method, Q request, int maxResponseBytes) {
+      this.maxResponseBytes = maxResponseBytes;
       call = channel.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new Tracer()));
       call.start(new Listener(), new Metadata());
       call.request(1);
@@ -45,8 +45,8 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
      */
     private void onResponseBytes(long bytes) {
       responseBytes += bytes;
-      if (responseBytes > responseBytesMax && !isDone()) {
-        String reason = Rpc.MESSAGE_TOO_LARGE + " " + responseBytesMax;
+      if (responseBytes > maxResponseBytes && !isDone()) {
+        String reason = Rpc.MESSAGE_TOO_LARGE + " " + maxResponseBytes;
         call.cancel(reason, null);
         fail(Status.OUT_OF_RANGE.withDescription(reason));
       }

@@ -26,7 +26,7 @@ public record Checkpoint(Path file, String job) {
   private static final String HEADER = "rutile checkpoint 1\n";
   private static final Pattern CONTENT =
       Pattern.compile(HEADER + "(.*)\n(\\d{1,19}) (\\d{1,19})\n");
-  private static final int BYTES_MAX = 64 << 10;
+  private static final int MAX_BYTES = 64 << 10;
 
   /**
    * The progress of a job.
@@ -47,7 +47,7 @@ public record Checkpoint(Path file, String job) {
     }
     String text;
     try (InputStream in = Files.newInputStream(file)) {
-      text = new String(in.readNBytes(BYTES_MAX), ISO_8859_1);
+      text = new String(in.readNBytes(MAX_BYTES), ISO_8859_1);
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
@@ -70,10 +70,10 @@ public record Checkpoint(Path file, String job) {
   }
 
   public void save(State state) throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + ".next");
+    Path temporary = file.resolveSibling(file.getFileName() + ".next");
     String text = HEADER + job + "\n" + state.position() + " " + state.tag() + "\n";
-    Files.writeString(next, text, ISO_8859_1, CREATE, WRITE, TRUNCATE_EXISTING, DSYNC);
-    Files.move(next, file, ATOMIC_MOVE);
+    Files.writeString(temporary, text, ISO_8859_1, CREATE, WRITE, TRUNCATE_EXISTING, DSYNC);
+    Files.move(temporary, file, ATOMIC_MOVE);
   }
 
   public void delete() throws IOException {

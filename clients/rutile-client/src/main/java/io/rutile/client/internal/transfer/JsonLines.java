@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
  * for terminals and at most twice as long as its entry.
  */
 public final class JsonLines {
-  private static final String SHAPE = "{\"key\":\"...\",\"value\":\"...\"}";
-  private static final String HEX = "_hex";
-  private static final int QUOTED_NAME_MAX = 40;
+  private static final String EXAMPLE_LINE = "{\"key\":\"...\",\"value\":\"...\"}";
+  private static final String HEX_SUFFIX = "_hex";
+  private static final int MAX_QUOTED_NAME_LENGTH = 40;
 
   private JsonLines() {}
 
   /** Formats an entry as a line, including the line feed. */
   public static byte[] format(byte[] key, byte[] value) {
-    StringBuilder line = new StringBuilder(key.length + value.length + SHAPE.length());
+    StringBuilder line = new StringBuilder(key.length + value.length + EXAMPLE_LINE.length());
     appendField(line.append('{'), "key", key);
     appendField(line.append(','), "value", value);
     return line.append("}\n").toString().getBytes(UTF_8);
@@ -40,7 +40,7 @@ public final class JsonLines {
     int nameEnd = line.append('"').append(name).length();
     if (!Utf8.isWellFormed(bytes) || !appendText(line.append("\":\""), new String(bytes, UTF_8))) {
       line.setLength(nameEnd);
-      line.append(HEX).append("\":\"").append(HexFormat.of().formatHex(bytes));
+      line.append(HEX_SUFFIX).append("\":\"").append(HexFormat.of().formatHex(bytes));
     }
     line.append('"');
   }
@@ -77,14 +77,14 @@ public final class JsonLines {
     try (JsonReader json = new JsonReader(new StringReader(line))) {
       json.setStrictness(Strictness.STRICT);
       if (json.peek() != JsonToken.BEGIN_OBJECT) {
-        throw new IllegalArgumentException("expected one object per line, as in " + SHAPE);
+        throw new IllegalArgumentException("expected one object per line, as in " + EXAMPLE_LINE);
       }
       json.beginObject();
       while (json.hasNext()) {
         String name = json.nextName();
         switch (name) {
-          case "key", "key" + HEX -> key = readField(json, name, key);
-          case "value", "value" + HEX -> value = readField(json, name, value);
+          case "key", "key" + HEX_SUFFIX -> key = readField(json, name, key);
+          case "value", "value" + HEX_SUFFIX -> value = readField(json, name, value);
           default -> throw unknownField(name);
         }
       }
@@ -94,7 +94,7 @@ public final class JsonLines {
       }
     } catch (IOException e) {
       throw new IllegalArgumentException(
-          "incomplete or invalid JSON; expected one object per line, as in " + SHAPE, e);
+          "incomplete or invalid JSON; expected one object per line, as in " + EXAMPLE_LINE, e);
     }
     if (key == null || value == null) {
       throw new IllegalArgumentException("\"" + (key == null ? "key" : "value") + "\" is missing");
@@ -103,27 +103,27 @@ public final class JsonLines {
   }
 
   private static IllegalArgumentException unknownField(String name) {
-    String shortened = name.substring(0, Math.min(name.length(), QUOTED_NAME_MAX));
+    String shortened = name.substring(0, Math.min(name.length(), MAX_QUOTED_NAME_LENGTH));
     return new IllegalArgumentException(
         "unknown field \""
             + Escaped.of(shortened.getBytes(UTF_8))
             + "\"; expected key or key_hex, and value or value_hex");
   }
 
-  private static byte[] readField(JsonReader json, String name, byte @Nullable [] earlier)
+  private static byte[] readField(JsonReader json, String name, byte @Nullable [] previousValue)
       throws IOException {
-    if (earlier != null) {
-      throw new IllegalArgumentException("the " + name.replace(HEX, "") + " is given twice");
+    if (previousValue != null) {
+      throw new IllegalArgumentException("the " + name.replace(HEX_SUFFIX, "") + " is given twice");
     }
     if (json.peek() != JsonToken.STRING) {
-      String found = json.peek().name().replace("BEGIN_", "").toLowerCase(Locale.ROOT);
-      throw new IllegalArgumentException("\"" + name + "\" must be a string, not a JSON " + found);
+      String actualType = json.peek().name().replace("BEGIN_", "").toLowerCase(Locale.ROOT);
+      throw new IllegalArgumentException("\"" + name + "\" must be a string, not a JSON " + actualType);
     }
     String text = json.nextString();
     try {
-      return name.endsWith(HEX) ? HexFormat.of().parseHex(text) : StrictUtf8.encode(text);
+      return name.endsWith(HEX_SUFFIX) ? HexFormat.of().parseHex(text) : StrictUtf8.encode(text);
     } catch (IllegalArgumentException e) {
-      String expected = name.endsWith(HEX) ? "hexadecimal, two digits per byte" : "valid Unicode";
+      String expected = name.endsWith(HEX_SUFFIX) ? "hexadecimal, two digits per byte" : "valid Unicode";
       throw new IllegalArgumentException("\"" + name + "\" is not " + expected, e);
     }
   }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LineReader {
   /** Enough for a value of four times the default limit, in hexadecimal. */
-  private static final int LINE_MIB_MAX = 64;
+  private static final int MAX_LINE_MIB = 64;
 
   private static final int BUFFER_BYTES = 64 << 10;
   private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -106,9 +106,9 @@ public final class LineReader {
       while (end + unitBytes <= limit && unitAt(end) != '\n' && unitAt(end) != '\r') {
         end += unitBytes;
       }
-      if (line.size() + end - position > LINE_MIB_MAX << 20) {
+      if (line.size() + end - position > MAX_LINE_MIB << 20) {
         throw new IllegalArgumentException(
-            "longer than " + LINE_MIB_MAX + " MiB; expected one JSON object per line");
+            "longer than " + MAX_LINE_MIB + " MiB; expected one JSON object per line");
       }
       line.write(buffer, position, end - position);
       position = end;
@@ -141,11 +141,11 @@ public final class LineReader {
     return true;
   }
 
-  private int unitAt(int at) {
+  private int unitAt(int offset) {
     if (unitBytes == 1) {
-      return buffer[at];
+      return buffer[offset];
     }
     int high = charset.equals(UTF_16BE) ? 0 : 1;
-    return (buffer[at + high] << Byte.SIZE) | Byte.toUnsignedInt(buffer[at + 1 - high]);
+    return (buffer[offset + high] << Byte.SIZE) | Byte.toUnsignedInt(buffer[offset + 1 - high]);
   }
 }

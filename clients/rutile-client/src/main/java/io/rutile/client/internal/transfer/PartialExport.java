@@ -29,7 +29,7 @@ import java.util.Set;
  */
 public final class PartialExport implements Closeable {
   /** The complete lines that an earlier run has left. */
-  public record Kept(long entries, Optional<byte[]> lastKey) {}
+  public record RecoveredPrefix(long entries, Optional<byte[]> lastKey) {}
 
   private final Path path;
   private final FileChannel channel;
@@ -56,17 +56,17 @@ public final class PartialExport implements Closeable {
    * private file stays private.
    */
   public void inheritPermissions(Path target) throws IOException {
-    PosixFileAttributeView own = Files.getFileAttributeView(path, PosixFileAttributeView.class);
-    if (own == null || !Files.exists(target)) {
+    PosixFileAttributeView attributes = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+    if (attributes == null || !Files.exists(target)) {
       return;
     }
-    Set<PosixFilePermission> wanted =
+    Set<PosixFilePermission> permissions =
         EnumSet.of(
             OWNER_READ, OWNER_WRITE); // The owner needs read and write access to resume the export.
-    wanted.addAll(Files.getPosixFilePermissions(target));
+    permissions.addAll(Files.getPosixFilePermissions(target));
     // A file system that gives all files one mode may refuse to set it.
-    if (!wanted.equals(own.readAttributes().permissions())) {
-      own.setPermissions(wanted);
+    if (!permissions.equals(attributes.readAttributes().permissions())) {
+      attributes.setPermissions(permissions);
     }
   }
 
@@ -74,26 +74,26 @@ public final class PartialExport implements Closeable {
    * Truncates the file before its first torn or corrupt line, and returns a summary of the
    * remaining lines.
    */
-  public Kept recover() throws IOException {
+  public RecoveredPrefix recover() throws IOException {
     LineReader lines = new LineReader(Channels.newInputStream(channel));
     long fileBytes = channel.size();
-    long keptBytes = 0;
-    Kept kept = new Kept(0, Optional.empty());
+    long validBytes = 0;
+    RecoveredPrefix recovered = new RecoveredPrefix(0, Optional.empty());
     try {
       for (String line = lines.next(); line != null; line = lines.next()) {
         Entry entry = JsonLines.parse(line);
-        long end = keptBytes + Utf8.encodedLength(line) + 1;
+        long end = validBytes + Utf8.encodedLength(line) + 1;
         if (end > fileBytes) {
           break; // Its line feed is missing.
         }
-        keptBytes = end;
-        kept = new Kept(kept.entries() + 1, Optional.of(entry.key()));
+        validBytes = end;
+        recovered = new RecoveredPrefix(recovered.entries() + 1, Optional.of(entry.key()));
       }
-    } catch (IllegalArgumentException torn) {
+    } catch (IllegalArgumentException e) {
       // The export continues from the line before.
     }
-    channel.truncate(keptBytes).position(keptBytes);
-    return kept;
+    channel.truncate(validBytes).position(validBytes);
+    return recovered;
   }
 
   public void clear() throws IOException {

@@ -59,12 +59,12 @@ final class Committer {
   private final Consumer<CompletableFuture<?>> background;
 
   /** Whether the request to commit the primary key went unanswered. */
-  private boolean primaryInDoubt;
+  private boolean primaryCommitUndetermined;
 
   /** The least commit ts that the locks are known to accept. */
   private long minCommitTs;
 
-  private volatile boolean lost;
+  private volatile boolean resolvedAsAborted;
 
   /**
    * @param validation fails if the transaction must not commit at a timestamp; 2PC only
@@ -85,7 +85,7 @@ final class Committer {
   CompletableFuture<Long> commit() {
     return prewriter
         .run()
-        .thenCompose(done -> decide())
+        .thenCompose(done -> reachCommitPoint())
         .exceptionallyCompose(this::abort)
         .thenApply(commitTs -> {
           if (prewriter.onePcCommitTs() == 0) {
@@ -98,36 +98,36 @@ final class Committer {
 
   /**
    * Commits, and settles an undetermined result. If the commit turns out not to have happened,
-   * fails with TIMEOUT, and {@link #wasLost} returns true.
+   * fails with TIMEOUT, and {@link #isResolvedAsAborted} returns true.
    */
   CompletableFuture<Long> commitAndSettle(Duration timeout) {
     return commit()
         .exceptionallyCompose(failure ->
-            RequestException.is(failure, Kind.UNDETERMINED)
+            RequestException.hasKind(failure, Kind.UNDETERMINED)
                 ? settle(Futures.unwrap(failure), timeout)
                 : failedFuture(failure));
   }
 
-  boolean wasLost() {
-    return lost;
+  boolean isResolvedAsAborted() {
+    return resolvedAsAborted;
   }
 
-  private CompletableFuture<Long> settle(Throwable doubt, Duration timeout) {
+  private CompletableFuture<Long> settle(Throwable undetermined, Duration timeout) {
     return txn.txns()
         .outcomes()
         .settle(token(), txn.router().backoff(timeout))
         .handle((commitTs, failure) -> {
           if (failure != null) {
             String reason = "; settling it failed: " + Futures.unwrap(failure).getMessage();
-            throw token().undetermined(doubt.getMessage() + reason, doubt.getCause());
+            throw token().undetermined(undetermined.getMessage() + reason, undetermined.getCause());
           }
           if (commitTs != 0) {
             background.accept(commitSecondaries(commitTs));
             return commitTs;
           }
-          lost = true;
+          resolvedAsAborted = true;
           background.accept(rollBack());
-          Throwable cause = Objects.requireNonNullElse(doubt.getCause(), doubt);
+          Throwable cause = Objects.requireNonNullElse(undetermined.getCause(), undetermined);
           throw new RequestException(
               Kind.TIMEOUT,
               "transaction " + txn.startTs() + " did not commit: " + cause.getMessage(),
@@ -145,8 +145,8 @@ final class Committer {
       return completedFuture(commitTs);
     }
     return txn.cluster()
-        .timestampFrom(commitTs - 1, backoffWithWindow())
-        .handle((reached, failure) -> {
+        .timestampAtLeast(commitTs - 1, backoffWithCommitWindow())
+        .handle((now, failure) -> {
           if (failure != null) {
             Throwable cause = Futures.unwrap(failure);
             throw token()
@@ -163,26 +163,26 @@ final class Committer {
         });
   }
 
-  private Backoff backoffWithWindow() {
+  private Backoff backoffWithCommitWindow() {
     return txn.router().backoff(txn.settings().timeout().plus(Prewriter.COMMIT_WINDOW));
   }
 
-  private CompletableFuture<Long> decide() {
-    long decided =
+  private CompletableFuture<Long> reachCommitPoint() {
+    long prewriteCommitTs =
         prewriter.onePcCommitTs() != 0 ? prewriter.onePcCommitTs() : prewriter.asyncCommitTs();
-    if (decided != 0) {
-      return completedFuture(decided);
+    if (prewriteCommitTs != 0) {
+      return completedFuture(prewriteCommitTs);
     }
     minCommitTs = prewriter.twoPcMinCommitTs();
-    Backoff backoff = backoffWithWindow();
-    CompletableFuture<Long> earlier =
-        prewriter.onePcInDoubt()
+    Backoff backoff = backoffWithCommitWindow();
+    CompletableFuture<Long> earlierCommitTs =
+        prewriter.onePcUndetermined()
             ? new StatusCheck(txn.router()).commitTs(prewriter.primary(), txn.startTs(), backoff)
             : completedFuture(0L);
-    return earlier
+    return earlierCommitTs
         .thenCompose(commitTs ->
             commitTs != 0 ? completedFuture(commitTs) : Futures.retry(() -> commitPrimary(backoff)))
-        .whenComplete((commitTs, failure) -> primaryInDoubt = backoff.undetermined());
+        .whenComplete((commitTs, failure) -> primaryCommitUndetermined = backoff.isUndetermined());
   }
 
   /**
@@ -191,13 +191,13 @@ final class Committer {
    */
   private CompletableFuture<Optional<Long>> commitPrimary(Backoff backoff) {
     return txn.cluster()
-        .timestampFrom(minCommitTs, backoff)
+        .timestampAtLeast(minCommitTs, backoff)
         .thenCompose(commitTs ->
             validation
                 .apply(commitTs)
                 // A long validation must not use up the timeout of the primary's commit request.
-                .thenCompose(valid ->
-                    commitPrimary(commitTs, prewriter.validates() ? backoff.fork() : backoff)));
+                .thenCompose(unused ->
+                    commitPrimary(commitTs, prewriter.validatesReads() ? backoff.fork() : backoff)));
   }
 
   private CompletableFuture<Optional<Long>> commitPrimary(long commitTs, Backoff backoff) {
@@ -248,7 +248,7 @@ final class Committer {
                 (context, keys) -> commitRequest(context, CommitRole.Secondary, commitTs, keys),
                 (keys, response) -> KeyErrors.check(response.getError(), txn.router().keyspace()),
                 txn.backoff());
-    txn.resolver().rememberWhile(committed, txn.startTs(), commitTs);
+    txn.resolver().cacheCommitTsUntil(committed, txn.startTs(), commitTs);
     return committed.exceptionally(failure -> {
       LOG.atWarn()
           .addKeyValue("start_ts", txn.startTs())
@@ -264,38 +264,38 @@ final class Committer {
    * caller.
    */
   private CompletableFuture<Long> abort(Throwable failure) {
-    if (!primaryInDoubt && !prewriter.inDoubt()) {
-      return failedFuture(giveUp(failure));
+    if (!primaryCommitUndetermined && !prewriter.undetermined()) {
+      return failedFuture(rollBackAndTranslate(failure));
     }
-    if (!RequestException.is(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS)) {
+    if (!RequestException.hasKind(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS)) {
       return failedFuture(token().undetermined(Futures.unwrap(failure)));
     }
     // The error shows that a key is not committed and never will be, unless GC has removed its
     // commit record.
     return snapshot
         .checkSafePoint()
-        .handle((recent, unproven) -> {
-          throw unproven == null ? giveUp(failure) : token().undetermined(Futures.unwrap(unproven));
+        .handle((unused, safePointFailure) -> {
+          throw safePointFailure == null ? rollBackAndTranslate(failure) : token().undetermined(Futures.unwrap(safePointFailure));
         });
   }
 
-  private RuntimeException giveUp(Throwable failure) {
+  private RuntimeException rollBackAndTranslate(Throwable failure) {
     if (prewriter.mayHoldLocks()) {
       background.accept(rollBack());
     }
-    return notCommitted(failure);
+    return toDefiniteFailure(failure);
   }
 
   /**
    * Converts a failure to a definite one. An unanswered request that cannot commit the transaction
    * does not make the outcome undetermined.
    */
-  static RuntimeException notCommitted(Throwable failure) {
+  static RuntimeException toDefiniteFailure(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     if (cause instanceof RequestException request) {
-      return request.withoutDoubt();
+      return request.asDefinite();
     }
-    return cause instanceof RuntimeException known ? known : new CompletionException(cause);
+    return cause instanceof RuntimeException unchecked ? unchecked : new CompletionException(cause);
   }
 
   static Backoff cleanupBackoff(TxnContext txn) {

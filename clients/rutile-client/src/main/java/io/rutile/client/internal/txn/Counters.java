@@ -34,18 +34,18 @@ final class Counters {
     try {
       return Math.addExact(base, delta);
     } catch (ArithmeticException e) {
-      throw refusal(key, base + " + " + delta + " overflows a long");
+      throw invalidCounter(key, base + " + " + delta + " overflows a long");
     }
   }
 
   private static long decode(byte[] key, byte[] value) {
     if (value.length != Long.BYTES) {
-      throw refusal(key, "a counter has 8 bytes, but its value has " + value.length);
+      throw invalidCounter(key, "a counter has 8 bytes, but its value has " + value.length);
     }
     return ByteBuffer.wrap(value).getLong();
   }
 
-  private static RequestException refusal(byte[] key, String reason) {
+  private static RequestException invalidCounter(byte[] key, String reason) {
     String message = "cannot add to key \"" + Escaped.of(key) + "\": " + reason;
     return new RequestException(Kind.REJECTED, message).withKey(key);
   }

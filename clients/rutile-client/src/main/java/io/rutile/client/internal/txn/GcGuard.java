@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * never query PD.
  *
  * @param safePoint null to disable the check
- * @param youngUntilNanos monotonic time until which the check is skipped
+ * @param skipCheckUntilNanos monotonic time until which the check is skipped
  */
-record GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, long youngUntilNanos) {
-  static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
+record GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, long skipCheckUntilNanos) {
+  static final long SKIP_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Returns the result of a read, or fails if GC may have affected it. */
   <T> CompletableFuture<T> verify(T result, Duration timeout) {
-    if (safePoint == null || router.cluster().clock().monotonicNanos() - youngUntilNanos < 0) {
+    if (safePoint == null || router.cluster().clock().monotonicNanos() - skipCheckUntilNanos < 0) {
       return completedFuture(result);
     }
-    return safePoint.check(timestamp, router.backoff(timeout)).thenApply(valid -> result);
+    return safePoint.check(timestamp, router.backoff(timeout)).thenApply(unused -> result);
   }
 }

@@ -52,7 +52,7 @@ public final class GcHold {
         .handle((safePoint, failure) -> {
           if (failure == null) {
             startRenewing(safePoint);
-          } else if (RequestException.is(failure, Kind.PERMISSION_DENIED)) {
+          } else if (RequestException.hasKind(failure, Kind.PERMISSION_DENIED)) {
             LOG.warn("not allowed to hold back GC, so this read must end within the GC retention");
           } else {
             throw new CompletionException(Futures.unwrap(failure));
@@ -105,7 +105,7 @@ public final class GcHold {
     long seconds = newTtl.toSeconds();
     return router
         .cluster()
-        .askPd(
+        .callPd(
             pd ->
                 router
                     .keyspace()

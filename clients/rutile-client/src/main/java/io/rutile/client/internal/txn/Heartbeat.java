@@ -25,14 +25,14 @@ final class Heartbeat implements Watchdog.Task {
    * Heartbeats stop after this long, so that a transaction that the application has leaked does not
    * hold its locks forever.
    */
-  private static final long LIFETIME_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long MAX_LIFETIME_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final TxnContext txn;
   private final long periodNanos;
   private @Nullable ByteString primary;
   private long startedNanos;
   private long dueNanos;
-  private CompletableFuture<?> latest = CompletableFuture.completedFuture(null);
+  private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
   private boolean stopped;
 
   Heartbeat(TxnContext txn) {
@@ -63,11 +63,11 @@ final class Heartbeat implements Watchdog.Task {
     if (stopped || primary == null || txn.cluster().isClosed()) {
       return true;
     }
-    if (now - dueNanos >= 0 && latest.isDone()) {
+    if (now - dueNanos >= 0 && inFlight.isDone()) {
       dueNanos = now + periodNanos;
-      latest = send(primary);
+      inFlight = send(primary);
     }
-    return now - startedNanos > LIFETIME_NANOS;
+    return now - startedNanos > MAX_LIFETIME_NANOS;
   }
 
   /**

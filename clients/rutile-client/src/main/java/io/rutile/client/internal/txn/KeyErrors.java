@@ -38,10 +38,10 @@ final class KeyErrors {
   }
 
   /** Returns the errors in the response to a batch get or a scan. */
-  static List<KeyError> ofRead(KeyError ofResponse, List<KvPair> pairs) {
+  static List<KeyError> collectErrors(KeyError responseError, List<KvPair> pairs) {
     List<KeyError> errors = new ArrayList<>();
-    if (isSet(ofResponse)) {
-      errors.add(ofResponse);
+    if (isSet(responseError)) {
+      errors.add(responseError);
     }
     for (KvPair pair : pairs) {
       if (pair.hasError()) {
@@ -52,7 +52,7 @@ final class KeyErrors {
   }
 
   /** Returns the locks that the errors report; throws if any error is about something else. */
-  static List<LockInfo> locksOf(List<KeyError> errors, Keyspace keyspace) {
+  static List<LockInfo> extractLocks(List<KeyError> errors, Keyspace keyspace) {
     List<LockInfo> locks = new ArrayList<>();
     for (KeyError error : errors) {
       if (!error.hasLocked()) {
@@ -128,7 +128,7 @@ final class KeyErrors {
     }
     if (isLockLost(error)) {
       return conflict("a pessimistic lock expired or was lost in a failover")
-          .withKey(keyInText(error.getAbort(), keyspace));
+          .withKey(parseKeyFromAbort(error.getAbort(), keyspace));
     }
     Matcher tooLarge = KEY_TOO_LARGE.matcher(error.getAbort());
     if (tooLarge.find()) {
@@ -137,11 +137,11 @@ final class KeyErrors {
     if (!error.getRetryable().isEmpty()) {
       return conflict(error.getRetryable());
     }
-    return RequestException.refusal(
+    return RequestException.fromStoreError(
         error.getAbort().isEmpty() ? error.toString() : error.getAbort());
   }
 
-  private static byte @Nullable [] keyInText(String abort, Keyspace keyspace) {
+  private static byte @Nullable [] parseKeyFromAbort(String abort, Keyspace keyspace) {
     Matcher key = HEX_KEY.matcher(abort);
     return key.find() ? keyspace.userKey(ByteString.fromHex(key.group(1))) : null;
   }
@@ -151,13 +151,13 @@ final class KeyErrors {
    * the encoded key; encoding turns every 8 bytes into 9 and adds a final group.
    */
   private static RequestException keyTooLarge(int limit, Keyspace keyspace) {
-    int longest = limit / 9 * 8 - 1 - keyspace.prefix().length;
+    int maxKeyBytes = limit / 9 * 8 - 1 - keyspace.prefix().length;
     return new RequestException(
         Kind.REJECTED,
         "key is too large: storage.max-key-size = "
             + limit
             + " allows transactional keys of up to "
-            + Math.max(0, longest)
+            + Math.max(0, maxKeyBytes)
             + " bytes");
   }
 
@@ -171,7 +171,7 @@ final class KeyErrors {
   /**
    * Returns whether a prewrite found another pessimistic lock in place of the transaction's own.
    */
-  static boolean isLockTaken(KeyError error) {
+  static boolean isLockReplaced(KeyError error) {
     return error.getAbort().contains("TsMismatch");
   }
 

@@ -12,12 +12,12 @@ import java.util.Map;
  */
 final class LockBypass {
   /** Bounds the size of requests. An evicted transaction is looked up again when needed. */
-  private static final int TRANSACTIONS_MAX = 4096;
+  private static final int MAX_TRANSACTIONS = 4096;
 
   private final long readTs;
 
   /** Whether the read sees each transaction's writes, keyed by start ts, in insertion order. */
-  private final Map<Long, Boolean> visible = new LinkedHashMap<>();
+  private final Map<Long, Boolean> visibleByStartTs = new LinkedHashMap<>();
 
   LockBypass(long readTs) {
     this.readTs = readTs;
@@ -38,27 +38,27 @@ final class LockBypass {
   }
 
   private synchronized void add(long startTs, boolean isVisible) {
-    visible.put(startTs, isVisible);
-    if (visible.size() > TRANSACTIONS_MAX) {
-      visible.remove(visible.keySet().iterator().next());
+    visibleByStartTs.put(startTs, isVisible);
+    if (visibleByStartTs.size() > MAX_TRANSACTIONS) {
+      visibleByStartTs.remove(visibleByStartTs.keySet().iterator().next());
     }
   }
 
-  synchronized boolean knows(long startTs) {
-    return visible.containsKey(startTs);
+  synchronized boolean contains(long startTs) {
+    return visibleByStartTs.containsKey(startTs);
   }
 
   /** Returns the start timestamps of the transactions whose locks the read can ignore. */
-  synchronized List<Long> ignorable() {
-    return visible.entrySet().stream().filter(e -> !e.getValue()).map(Map.Entry::getKey).toList();
+  synchronized List<Long> ignorableTxns() {
+    return visibleByStartTs.entrySet().stream().filter(e -> !e.getValue()).map(Map.Entry::getKey).toList();
   }
 
   synchronized Context addTo(Context context) {
-    if (visible.isEmpty()) {
+    if (visibleByStartTs.isEmpty()) {
       return context;
     }
     Context.Builder builder = context.toBuilder();
-    visible.forEach((startTs, isVisible) -> {
+    visibleByStartTs.forEach((startTs, isVisible) -> {
       if (isVisible) {
         builder.addCommittedLocks(startTs);
       } else {

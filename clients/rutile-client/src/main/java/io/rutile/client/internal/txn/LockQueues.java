@@ -27,7 +27,7 @@ final class LockQueues {
    * The maximum number of waiters per key at the store. It is large enough that the store always
    * has a waiter ready when the lock is released.
    */
-  private static final int ADMITTED_MAX = 4;
+  private static final int MAX_ADMITTED = 4;
 
   private static final class KeyQueue {
     private final Set<CompletableFuture<Void>> waiting = new LinkedHashSet<>();
@@ -61,17 +61,17 @@ final class LockQueues {
 
   private CompletableFuture<Void> await(
       ByteString key, CompletableFuture<Void> admission, Backoff backoff) {
-    long sinceNanos = nowNanos();
+    long startNanos = nowNanos();
     String reason = "other transactions are waiting for key " + router.keyspace().describe(key);
     return backoff
         .awaitLock(admission, reason, router.keyspace().fromResponse(key))
-        .whenComplete((admitted, failure) -> reportWait(key, sinceNanos));
+        .whenComplete((admitted, failure) -> reportWait(key, startNanos));
   }
 
   private synchronized CompletableFuture<Void> enter(ByteString key) {
-    KeyQueue queue = queues.computeIfAbsent(key, absent -> new KeyQueue());
+    KeyQueue queue = queues.computeIfAbsent(key, k -> new KeyQueue());
     CompletableFuture<Void> admission = new CompletableFuture<>();
-    if (queue.admitted < ADMITTED_MAX) {
+    if (queue.admitted < MAX_ADMITTED) {
       queue.admitted++;
       admission.complete(null);
     } else {
@@ -96,8 +96,8 @@ final class LockQueues {
     }
   }
 
-  void reportWait(ByteString key, long sinceNanos) {
-    onWait.accept(router.keyspace().fromResponse(key), Duration.ofNanos(nowNanos() - sinceNanos));
+  void reportWait(ByteString key, long startNanos) {
+    onWait.accept(router.keyspace().fromResponse(key), Duration.ofNanos(nowNanos() - startNanos));
   }
 
   private long nowNanos() {

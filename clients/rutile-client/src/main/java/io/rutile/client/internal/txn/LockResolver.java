@@ -55,9 +55,9 @@ public final class LockResolver {
    * Resolves the locks that blocked a read, and completes when the read should be retried. Fails if
    * any error is not a lock.
    */
-  CompletableFuture<Void> clearForRead(List<KeyError> errors, LockBypass bypass, Backoff backoff) {
-    return resolve(KeyErrors.locksOf(errors, router.keyspace()), bypass, backoff)
-        .thenCompose(alive -> waitFor(alive, backoff));
+  CompletableFuture<Void> resolveForRead(List<KeyError> errors, LockBypass bypass, Backoff backoff) {
+    return resolve(KeyErrors.extractLocks(errors, router.keyspace()), bypass, backoff)
+        .thenCompose(liveLocks -> backOffIfLocked(liveLocks, backoff));
   }
 
   /**
@@ -65,33 +65,33 @@ public final class LockResolver {
    *
    * @return the transactions whose locks that read can ignore
    */
-  public CompletableFuture<List<Long>> clearForRead(
+  public CompletableFuture<List<Long>> resolveForRead(
       List<KeyError> errors, long readTs, Backoff backoff) {
     LockBypass bypass = new LockBypass(readTs);
     return completedFuture(errors)
-        .thenCompose(locks -> clearForRead(locks, bypass, backoff))
-        .thenApply(done -> bypass.ignorable());
+        .thenCompose(locks -> resolveForRead(locks, bypass, backoff))
+        .thenApply(done -> bypass.ignorableTxns());
   }
 
   /** Resolves the locks of finished or expired transactions, and yields the locks of live ones. */
   CompletableFuture<List<LockInfo>> resolveForWrite(List<KeyError> errors, Backoff backoff) {
-    return resolve(KeyErrors.locksOf(errors, router.keyspace()), new LockBypass(0), backoff);
+    return resolve(KeyErrors.extractLocks(errors, router.keyspace()), new LockBypass(0), backoff);
   }
 
   /** Backs off if there are live locks; otherwise completes immediately. */
-  CompletableFuture<Void> waitFor(List<LockInfo> alive, Backoff backoff) {
-    return alive.isEmpty()
+  CompletableFuture<Void> backOffIfLocked(List<LockInfo> liveLocks, Backoff backoff) {
+    return liveLocks.isEmpty()
         ? completedFuture(null)
         : backoff.pauseForLock(
-            KeyErrors.describe(alive.get(0), router.keyspace()),
-            router.keyspace().userKey(alive.get(0).getKey()));
+            KeyErrors.describe(liveLocks.get(0), router.keyspace()),
+            router.keyspace().userKey(liveLocks.get(0).getKey()));
   }
 
   /**
    * Remembers the commit ts while the secondary keys are being committed, so that this client's
    * later transactions can get past their locks without a status check.
    */
-  void rememberWhile(CompletableFuture<?> secondaries, long startTs, long commitTs) {
+  void cacheCommitTsUntil(CompletableFuture<?> secondaries, long startTs, long commitTs) {
     committing.put(startTs, commitTs);
     Async.whenComplete(secondaries, (done, failure) -> committing.remove(startTs));
   }
@@ -107,35 +107,35 @@ public final class LockResolver {
       Owner owner = new Owner(lock.getLockVersion(), lock.getPrimaryLock(), isPessimistic(lock));
       byOwner.computeIfAbsent(owner, key -> new ArrayList<>()).add(lock);
     }
-    List<LockInfo> alive = new ArrayList<>();
+    List<LockInfo> liveLocks = new ArrayList<>();
     CompletableFuture<Void> all = completedFuture(null);
-    for (List<LockInfo> owned : byOwner.values()) {
+    for (List<LockInfo> ownerLocks : byOwner.values()) {
       all =
-          all.thenCompose(previous -> resolveOwned(owned, bypass, backoff))
-              .thenAccept(cleared -> alive.addAll(cleared ? List.of() : owned));
+          all.thenCompose(previous -> resolveOwnerLocks(ownerLocks, bypass, backoff))
+              .thenAccept(resolved -> liveLocks.addAll(resolved ? List.of() : ownerLocks));
     }
-    return all.thenApply(done -> alive);
+    return all.thenApply(done -> liveLocks);
   }
 
   /** Resolves the locks of one owner, and yields whether they no longer block the caller. */
-  private CompletableFuture<Boolean> resolveOwned(
+  private CompletableFuture<Boolean> resolveOwnerLocks(
       List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
     long startTs = locks.get(0).getLockVersion();
     Long ownCommitTs = committing.get(startTs);
-    if (ownCommitTs != null && bypass.readTs() != 0 && !bypass.knows(startTs)) {
+    if (ownCommitTs != null && bypass.readTs() != 0 && !bypass.contains(startTs)) {
       bypass.onEnded(startTs, ownCommitTs);
       return completedFuture(true);
     }
-    CompletableFuture<TxnStatus> checked =
+    CompletableFuture<TxnStatus> statusFuture =
         ownCommitTs != null
             ? completedFuture(new TxnStatus.Ended(ownCommitTs))
-            : statusCheck.of(locks.get(0), bypass.readTs(), backoff);
-    return checked.thenCompose(status -> {
+            : statusCheck.getStatus(locks.get(0), bypass.readTs(), backoff);
+    return statusFuture.thenCompose(status -> {
       if (status instanceof TxnStatus.Ended ended) {
         if (!isPessimistic(locks.get(0))) {
           bypass.onEnded(startTs, ended.commitTs());
         }
-        return finish(locks, ended.commitTs(), backoff).thenApply(done -> true);
+        return commitOrRollBack(locks, ended.commitTs(), backoff).thenApply(done -> true);
       }
       boolean pushed = ((TxnStatus.Alive) status).pushed();
       if (pushed) {
@@ -152,13 +152,13 @@ public final class LockResolver {
    */
   public CompletableFuture<Boolean> resolveRegion(LockInfo lock, Backoff backoff) {
     return statusCheck
-        .of(lock, 0, backoff)
+        .getStatus(lock, 0, backoff)
         .thenCompose(status -> {
           if (!(status instanceof TxnStatus.Ended ended)) {
             return completedFuture(false);
           }
           if (isPessimistic(lock)) {
-            return finish(List.of(lock), 0, backoff).thenApply(done -> true);
+            return commitOrRollBack(List.of(lock), 0, backoff).thenApply(done -> true);
           }
           return router
               .send(
@@ -174,7 +174,7 @@ public final class LockResolver {
   }
 
   /** Commits the locks of one owner at {@code commitTs}, or rolls them back if it is 0. */
-  private CompletableFuture<Void> finish(List<LockInfo> locks, long commitTs, Backoff backoff) {
+  private CompletableFuture<Void> commitOrRollBack(List<LockInfo> locks, long commitTs, Backoff backoff) {
     LockInfo first = locks.get(0);
     List<ByteString> keys =
         locks.stream()
@@ -183,7 +183,7 @@ public final class LockResolver {
             .sorted(ByteString.unsignedLexicographicalComparator())
             .toList();
     if (!isPessimistic(first)) {
-      return statusCheck.finish(first, keys, commitTs, backoff);
+      return statusCheck.commitOrRollBack(first, keys, commitTs, backoff);
     }
     // A newer lock of the same transaction may have replaced one of these, and must stay.
     long forUpdateTs = locks.stream().mapToLong(LockInfo::getLockForUpdateTs).max().orElseThrow();

@@ -37,26 +37,26 @@ record Outcomes(Router router, @Nullable SafePoint safePoint) {
     // The first check only avoids writing a rollback record below the safe point, where replicas
     // may be running GC.
     return gc.check(token.startTs(), backoff)
-        .thenCompose(recent -> decide(token, backoff))
+        .thenCompose(unused -> resolvePrimary(token, backoff))
         .thenCompose(commitTs ->
             commitTs != 0
                 ? completedFuture(commitTs)
-                : gc.check(token.startTs(), backoff).thenApply(recent -> 0L))
+                : gc.check(token.startTs(), backoff).thenApply(unused -> 0L))
         .exceptionallyCompose(failure ->
-            RequestException.is(failure, Kind.SNAPSHOT_TOO_OLD)
+            RequestException.hasKind(failure, Kind.SNAPSHOT_TOO_OLD)
                 ? findCommitRecord(token, Futures.unwrap(failure), backoff)
                 : failedFuture(failure))
         .thenCompose(commitTs ->
             router.cluster().latestTimestamp() >= commitTs - 1
                 ? completedFuture(commitTs)
-                : router.cluster().timestampFrom(commitTs - 1, backoff).thenApply(now -> commitTs));
+                : router.cluster().timestampAtLeast(commitTs - 1, backoff).thenApply(now -> commitTs));
   }
 
   /**
    * Aborts the transaction unless it has committed, and yields its commit ts or 0. A caller without
    * write access cannot abort it, and waits for it to expire.
    */
-  private CompletableFuture<Long> decide(CommitToken token, Backoff backoff) {
+  private CompletableFuture<Long> resolvePrimary(CommitToken token, Backoff backoff) {
     LockInfo lock =
         LockInfo.newBuilder()
             .setKey(token.primary())
@@ -65,7 +65,7 @@ record Outcomes(Router router, @Nullable SafePoint safePoint) {
             .build();
     return Futures.retry(() ->
         new StatusCheck(router, true)
-            .of(lock, 0, backoff)
+            .getStatus(lock, 0, backoff)
             .thenCompose(status ->
                 status instanceof TxnStatus.Ended ended
                     ? Futures.finish(ended.commitTs())

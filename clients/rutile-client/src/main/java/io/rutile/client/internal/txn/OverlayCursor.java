@@ -19,14 +19,14 @@ import java.util.concurrent.CompletableFuture;
  * so a loop can change the range that it scans without meeting its own changes.
  */
 final class OverlayCursor implements Cursor {
-  private final Cursor stored;
+  private final Cursor source;
   private final boolean keysOnly;
 
   /** The writes that the scan has not passed yet, in its direction. An empty value is a delete. */
-  private final NavigableMap<byte[], Optional<byte[]>> own;
+  private final NavigableMap<byte[], Optional<byte[]>> bufferedWrites;
 
   /**
-   * The pending increments by key. For these keys, {@code own} holds the result that applies if no
+   * The pending increments by key. For these keys, {@code bufferedWrites} holds the result that applies if no
    * value is stored.
    */
   private final Map<byte[], Long> increments;
@@ -36,15 +36,15 @@ final class OverlayCursor implements Cursor {
   /**
    * The page being merged. It stays set if merging throws, so that a retry does not skip the page.
    */
-  private Optional<List<Entry>> unmerged = Optional.empty();
+  private Optional<List<Entry>> pendingPage = Optional.empty();
 
   private OverlayCursor(
-      Cursor stored,
-      NavigableMap<byte[], Optional<byte[]>> own,
+      Cursor source,
+      NavigableMap<byte[], Optional<byte[]>> bufferedWrites,
       Map<byte[], Long> increments,
       ScanSpec spec) {
-    this.stored = stored;
-    this.own = own;
+    this.source = source;
+    this.bufferedWrites = bufferedWrites;
     this.increments = increments;
     this.keysOnly = spec.keysOnly();
     this.remaining = spec.limit();
@@ -82,13 +82,13 @@ final class OverlayCursor implements Cursor {
     if (remaining == 0) {
       return completedFuture(List.of());
     }
-    return unmerged
+    return pendingPage
         .map(CompletableFuture::completedFuture)
-        .orElseGet(stored::nextPage)
+        .orElseGet(source::nextPage)
         .thenCompose(page -> {
-          unmerged = Optional.of(page);
+          pendingPage = Optional.of(page);
           List<Entry> merged = merge(page);
-          unmerged = Optional.empty();
+          pendingPage = Optional.empty();
           return merged.isEmpty() && !page.isEmpty() ? nextPage() : completedFuture(merged);
         });
   }
@@ -99,7 +99,7 @@ final class OverlayCursor implements Cursor {
    */
   private List<Entry> merge(List<Entry> page) {
     NavigableMap<byte[], Optional<byte[]>> covered =
-        page.isEmpty() ? own : own.headMap(page.get(page.size() - 1).key(), true);
+        page.isEmpty() ? bufferedWrites : bufferedWrites.headMap(page.get(page.size() - 1).key(), true);
     NavigableMap<byte[], Optional<byte[]>> all = new TreeMap<>(covered);
     for (Entry entry : page) {
       Optional<byte[]> value = Optional.of(entry.value());

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PessimisticLocks {
   /** How long a store may keep a request waiting before the client checks on the lock's owner. */
-  private static final long WAIT_MILLIS = 1_000;
+  private static final long MAX_WAIT_MILLIS = 1_000;
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -56,7 +56,7 @@ final class PessimisticLocks {
   private final Map<ByteString, Optional<ByteString>> held = new HashMap<>();
 
   /** The for_update_ts of each held lock. */
-  private final Map<ByteString, Long> lockedAt = new HashMap<>();
+  private final Map<ByteString, Long> forUpdateTsByKey = new HashMap<>();
 
   /** Keys whose lock request went unanswered, and which may therefore be locked. */
   private final Set<ByteString> maybeHeld = new HashSet<>();
@@ -64,7 +64,7 @@ final class PessimisticLocks {
   private @Nullable ByteString primary;
   private long forUpdateTs;
   private long requestNanos;
-  private boolean mayLockLate;
+  private boolean hasUnansweredLockRequest;
 
   /** Completes, always normally, after the latest operation. Guarded by {@code this}. */
   private CompletableFuture<?> tail = completedFuture(null);
@@ -87,13 +87,13 @@ final class PessimisticLocks {
   }
 
   /** Returns the for_update_ts of a key's lock; null if it is not held. */
-  @Nullable Long lockedAt(ByteString key) {
-    return lockedAt.get(key);
+  @Nullable Long lockForUpdateTs(ByteString key) {
+    return forUpdateTsByKey.get(key);
   }
 
   /** Returns whether a lock request went unanswered, and so may still reach the store. */
-  boolean mayLockLate() {
-    return mayLockLate;
+  boolean hasUnansweredLockRequest() {
+    return hasUnansweredLockRequest;
   }
 
   @Nullable ByteString primary() {
@@ -114,18 +114,18 @@ final class PessimisticLocks {
         keys.stream().filter(key -> !held.containsKey(key)).distinct().sorted(ORDER).toList();
     Backoff backoff = txn.backoff();
     return lockInOrder(missing, backoff)
-        .whenComplete((done, failure) -> mayLockLate |= backoff.undetermined())
+        .whenComplete((done, failure) -> hasUnansweredLockRequest |= backoff.isUndetermined())
         .exceptionallyCompose(failure -> {
-          if (backoff.undetermined()) {
+          if (backoff.isUndetermined()) {
             maybeHeld.addAll(missing);
           }
-          return failedFuture(Committer.notCommitted(failure));
+          return failedFuture(Committer.toDefiniteFailure(failure));
         });
   }
 
   private CompletableFuture<Void> lockInOrder(List<ByteString> keys, Backoff backoff) {
     Fanout<ByteString> fanout = Fanout.ofKeys(txn.router()).sequential();
-    return fanout.run(keys, backoff, ResponseLimit.splitting(fanout, this::lockBatch));
+    return fanout.run(keys, backoff, ResponseLimit.withSplitOnOversize(fanout, this::lockBatch));
   }
 
   private CompletableFuture<Boolean> lockBatch(
@@ -170,7 +170,7 @@ final class PessimisticLocks {
             .setIsFirstLock(held.isEmpty() && keys.size() == 1)
             // Wait at most half of the remaining time, so that a timeout error can name the lock's
             // owner.
-            .setWaitTimeout(Math.max(1, Math.min(WAIT_MILLIS, backoff.remainingMillis() / 2)))
+            .setWaitTimeout(Math.max(1, Math.min(MAX_WAIT_MILLIS, backoff.remainingMillis() / 2)))
             .setWakeUpMode(keys.size() == 1 ? WakeUpModeForceLock : WakeUpModeNormal)
             .setReturnValues(true)
             // The prewrite inherits this value, and the locks of a transaction that validates its
@@ -192,10 +192,10 @@ final class PessimisticLocks {
     if (contended >= 0) {
       txn.txns().lockQueues().reportWait(keys.get(contended), requestNanos);
     }
-    return clearWay(response.getErrorsList(), backoff)
-        .thenCompose(due ->
+    return resolveLockErrors(response.getErrorsList(), backoff)
+        .thenCompose(unused ->
             keys.size() > 1 && contended >= 0
-                ? lockAround(keys, contended, backoff).thenApply(done -> true)
+                ? lockWithContendedKeyAlone(keys, contended, backoff).thenApply(done -> true)
                 : completedFuture(false));
   }
 
@@ -203,10 +203,10 @@ final class PessimisticLocks {
     if (response.getResultsCount() > 0) {
       PessimisticLockKeyResult result = response.getResults(0);
       forUpdateTs = Math.max(forUpdateTs, result.getLockedWithConflictTs());
-      hold(keys.get(0), result.getExistence(), result.getValue());
+      recordLock(keys.get(0), result.getExistence(), result.getValue());
     } else {
       for (int i = 0; i < keys.size(); i++) {
-        hold(keys.get(i), !response.getNotFounds(i), response.getValues(i));
+        recordLock(keys.get(i), !response.getNotFounds(i), response.getValues(i));
       }
     }
     if (primary == null) {
@@ -218,13 +218,13 @@ final class PessimisticLocks {
     }
   }
 
-  private void hold(ByteString key, boolean exists, ByteString value) {
+  private void recordLock(ByteString key, boolean exists, ByteString value) {
     held.put(key, exists ? Optional.of(value) : Optional.empty());
-    lockedAt.put(key, forUpdateTs);
+    forUpdateTsByKey.put(key, forUpdateTs);
   }
 
   /** Completes when a rejected lock request can be retried, and fails if a retry cannot succeed. */
-  private CompletableFuture<Void> clearWay(List<KeyError> errors, Backoff backoff) {
+  private CompletableFuture<Void> resolveLockErrors(List<KeyError> errors, Backoff backoff) {
     KeyError error = errors.get(0);
     if (error.hasConflict() && !KeyErrors.isRolledBack(error)) {
       // Another transaction has committed meanwhile: lock its version instead.
@@ -233,10 +233,10 @@ final class PessimisticLocks {
     }
     return txn.resolver()
         .resolveForWrite(errors, backoff)
-        .thenCompose(alive -> txn.resolver().waitFor(alive, backoff));
+        .thenCompose(alive -> txn.resolver().backOffIfLocked(alive, backoff));
   }
 
-  private CompletableFuture<Void> lockAround(
+  private CompletableFuture<Void> lockWithContendedKeyAlone(
       List<ByteString> keys, int contended, Backoff backoff) {
     return lockInOrder(keys.subList(0, contended), backoff)
         .thenCompose(done -> lockInOrder(keys.subList(contended, contended + 1), backoff))

@@ -40,9 +40,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class Prewriter {
   /** client-go's limits on the keys that an async commit lists in its primary lock. */
-  private static final int ASYNC_KEYS_MAX = 256;
+  private static final int MAX_ASYNC_KEYS = 256;
 
-  private static final int ASYNC_KEY_BYTES_MAX = 4096;
+  private static final int MAX_ASYNC_KEY_BYTES = 4096;
 
   /**
    * A prewrite that takes longer than this falls back to 2PC. It also bounds how long a commit
@@ -55,11 +55,11 @@ final class Prewriter {
   private final ByteString primary;
   private final PessimisticLocks locks;
   private final Set<ByteString> protectedByLocks;
-  private final boolean validates;
+  private final boolean validatesReads;
   private final boolean mayUseOnePc;
   private boolean async;
-  private boolean onePcInDoubt;
-  private boolean inDoubt;
+  private boolean onePcUndetermined;
+  private boolean undetermined;
   private boolean mayHaveLocked;
   private long minCommitTs;
   private long onePcCommitTs;
@@ -76,7 +76,7 @@ final class Prewriter {
 
   /**
    * @param protectedByLocks the keys that need no check for versions after the start ts
-   * @param validates whether reads are validated between the prewrite and the commit
+   * @param validatesReads whether reads are validated between the prewrite and the commit
    */
   Prewriter(
       TxnContext txn,
@@ -84,27 +84,27 @@ final class Prewriter {
       ByteString primary,
       PessimisticLocks locks,
       Set<ByteString> protectedByLocks,
-      boolean validates) {
+      boolean validatesReads) {
     this.txn = txn;
     this.mutations = mutations;
     this.primary = primary;
     this.locks = locks;
     this.protectedByLocks = protectedByLocks;
-    this.validates = validates;
-    this.mayUseOnePc = !validates && txn.settings().onePc();
+    this.validatesReads = validatesReads;
+    this.mayUseOnePc = !validatesReads && txn.settings().onePc();
     this.async =
-        !validates
+        !validatesReads
             && txn.settings().asyncCommit()
-            && mutations.size() <= ASYNC_KEYS_MAX
-            && mutations.stream().mapToInt(m -> m.getKey().size()).sum() <= ASYNC_KEY_BYTES_MAX;
+            && mutations.size() <= MAX_ASYNC_KEYS
+            && mutations.stream().mapToInt(m -> m.getKey().size()).sum() <= MAX_ASYNC_KEY_BYTES;
   }
 
   ByteString primary() {
     return primary;
   }
 
-  boolean validates() {
-    return validates;
+  boolean validatesReads() {
+    return validatesReads;
   }
 
   List<ByteString> keys() {
@@ -131,13 +131,13 @@ final class Prewriter {
   }
 
   /** Returns whether a prewrite that could commit the transaction went unanswered. */
-  synchronized boolean inDoubt() {
-    return inDoubt;
+  synchronized boolean undetermined() {
+    return undetermined;
   }
 
   /** Returns whether a 1PC request went unanswered. */
-  synchronized boolean onePcInDoubt() {
-    return onePcInDoubt;
+  synchronized boolean onePcUndetermined() {
+    return onePcUndetermined;
   }
 
   /** Returns whether there may be locks to roll back. A rejected prewrite writes nothing. */
@@ -149,11 +149,11 @@ final class Prewriter {
     Backoff backoff = txn.backoff();
     // A fresh timestamp orders this commit after all commits that were acknowledged before it
     // began.
-    CompletableFuture<Long> floor =
+    CompletableFuture<Long> timestampFuture =
         async || mayUseOnePc
             ? txn.cluster().timestamp(backoff)
             : completedFuture(txn.startTs() + 1);
-    return floor.thenCompose(timestamp -> {
+    return timestampFuture.thenCompose(timestamp -> {
       begin(timestamp);
       return Fanout.of(txn.router(), m -> m.getKey().toByteArray(), Mutation::getSerializedSize)
           .run(mutations, backoff, this::prewrite);
@@ -177,7 +177,7 @@ final class Prewriter {
     if (onePc || request.getUseAsyncCommit()) {
       request.setMaxCommitTs(maxCommitTs());
     }
-    boolean retry = backoff.undetermined();
+    boolean retry = backoff.isUndetermined();
     return txn.router()
         .attempt(
             route,
@@ -188,7 +188,7 @@ final class Prewriter {
                     .build(),
             backoff)
         .whenComplete((response, failure) -> {
-          if (backoff.undetermined()) {
+          if (backoff.isUndetermined()) {
             onUnanswered(request);
           }
         })
@@ -213,18 +213,18 @@ final class Prewriter {
             .setLockTtl(txn.lockTtlMillis())
             .setTxnSize(mutations.size())
             .setForUpdateTs(locks.forUpdateTs())
-            .setMinCommitTs(validates ? 0 : minCommitTs)
+            .setMinCommitTs(validatesReads ? 0 : minCommitTs)
             .setUseAsyncCommit(async);
     for (Mutation mutation : batch) {
       if (async && mutation.getKey().equals(primary)) {
         keys().stream().filter(key -> !key.equals(primary)).forEach(request::addSecondaries);
       }
-      Long lockedAt = locks.lockedAt(mutation.getKey());
-      if (lockedAt != null) {
+      Long expectedForUpdateTs = locks.lockForUpdateTs(mutation.getKey());
+      if (expectedForUpdateTs != null) {
         request
             .addForUpdateTsConstraintsBuilder()
             .setIndex(request.getPessimisticActionsCount())
-            .setExpectedForUpdateTs(lockedAt);
+            .setExpectedForUpdateTs(expectedForUpdateTs);
       }
       if (locks.forUpdateTs() != 0) {
         request.addPessimisticActions(
@@ -238,8 +238,8 @@ final class Prewriter {
 
   private synchronized void onUnanswered(PrewriteRequest.Builder request) {
     mayHaveLocked = true;
-    onePcInDoubt |= request.getTryOnePc();
-    inDoubt |= request.getTryOnePc() || request.getUseAsyncCommit();
+    onePcUndetermined |= request.getTryOnePc();
+    undetermined |= request.getTryOnePc() || request.getUseAsyncCommit();
     fallbackTs = Math.max(fallbackTs, request.getMaxCommitTs());
   }
 
@@ -270,26 +270,26 @@ final class Prewriter {
    */
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
-    if (backoff.undetermined() && inDoubt() && errors.stream().anyMatch(this::mayRegainLock)) {
+    if (backoff.isUndetermined() && undetermined() && errors.stream().anyMatch(this::mayRegainLock)) {
       throw new RequestException(
           Kind.UNDETERMINED, "a pessimistic lock was lost while a prewrite was in flight");
     }
     boolean holdsLocks = batch.size() < mutations.size() || !locks.held().isEmpty();
     return txn.resolver()
         .resolveForWrite(errors, backoff)
-        .thenCompose(alive -> {
-          for (LockInfo lock : alive) {
+        .thenCompose(liveLocks -> {
+          for (LockInfo lock : liveLocks) {
             boolean mayWait =
                 lock.getLockVersion() < txn.startTs() && !LockResolver.isPessimistic(lock);
-            if (holdsLocks && !mayWait && !backoff.undetermined()) {
+            if (holdsLocks && !mayWait && !backoff.isUndetermined()) {
               throw new RequestException(
                       Kind.CONFLICT, KeyErrors.describe(lock, txn.router().keyspace()))
                   .withKey(txn.router().keyspace().userKey(lock.getKey()));
             }
           }
-          return txn.resolver().waitFor(alive, backoff);
+          return txn.resolver().backOffIfLocked(liveLocks, backoff);
         })
-        .thenApply(again -> false);
+        .thenApply(unused -> false);
   }
 
   /**
@@ -298,6 +298,6 @@ final class Prewriter {
    * removed, and would accept a lock that a delayed request has reacquired.
    */
   private boolean mayRegainLock(KeyError error) {
-    return KeyErrors.isLockTaken(error) || (KeyErrors.isLockLost(error) && locks.mayLockLate());
+    return KeyErrors.isLockReplaced(error) || (KeyErrors.isLockLost(error) && locks.hasUnansweredLockRequest());
   }
 }

@@ -21,8 +21,8 @@ final class ReadSet {
   private static final int KEY_OVERHEAD_BYTES = 64;
 
   /** The keys and ranges that a commit has to validate, in key order. The ranges are disjoint. */
-  record Unprotected(List<byte[]> keys, List<KeyRange> ranges) {
-    static final Unprotected NONE = new Unprotected(List.of(), List.of());
+  record ReadsToValidate(List<byte[]> keys, List<KeyRange> ranges) {
+    static final ReadsToValidate NONE = new ReadsToValidate(List.of(), List.of());
 
     boolean isEmpty() {
       return keys.isEmpty() && ranges.isEmpty();
@@ -76,7 +76,7 @@ final class ReadSet {
    *
    * @throws RequestException REJECTED if the limit was exceeded
    */
-  Unprotected without(Set<byte[]> written) {
+  ReadsToValidate excludingWritten(Set<byte[]> written) {
     if (hasOverflowed()) {
       throw new RequestException(
           Kind.REJECTED,
@@ -85,7 +85,7 @@ final class ReadSet {
               + " bytes; read fewer keys, scan them as a range, or raise"
               + " TransactionOptions.withReadSetLimit");
     }
-    return new Unprotected(
+    return new ReadsToValidate(
         keys.stream().filter(key -> !written.contains(key) && !isInRange(key)).toList(),
         ranges.entrySet().stream().map(e -> new KeyRange(e.getKey(), e.getValue())).toList());
   }

@@ -68,7 +68,7 @@ final class ReadValidator {
   private final long waitUntilNanos;
 
   /** The leaders, with their region epochs, whose max_ts has reached the commit ts. */
-  private final Set<Context> raised = ConcurrentHashMap.newKeySet();
+  private final Set<Context> maxTsRaised = ConcurrentHashMap.newKeySet();
 
   ReadValidator(TxnContext txn, long commitTs) {
     this.txn = txn;
@@ -81,13 +81,13 @@ final class ReadValidator {
   /**
    * Fails with CONFLICT unless the reads still hold. The caller checks the safe point afterwards.
    */
-  CompletableFuture<Void> validate(ReadSet.Unprotected reads) {
+  CompletableFuture<Void> validate(ReadSet.ReadsToValidate reads) {
     Fanout<ByteString> fanout = Fanout.ofKeys(router);
     return CompletableFuture.allOf(
         fanout.run(
-            router.keyspace().toSortedRequests(reads.keys()),
+            router.keyspace().toSortedRequestKeys(reads.keys()),
             txn.backoff(),
-            ResponseLimit.splitting(fanout, this::checkKeys)),
+            ResponseLimit.withSplitOnOversize(fanout, this::checkKeys)),
         Fanout.runAll(reads.ranges(), PARALLEL_RANGES, this::checkRange));
   }
 
@@ -133,7 +133,7 @@ final class ReadValidator {
             () ->
                 router.attempt(
                     route,
-                    page.via(Rpc.SCAN),
+                    page.selectRpc(Rpc.SCAN),
                     c -> request.setContext(withRcCheckTs(c)).build(),
                     backoff))
         .thenCompose(response ->
@@ -147,7 +147,7 @@ final class ReadValidator {
       ByteString key,
       Backoff backoff,
       Supplier<CompletableFuture<Optional<A>>> check) {
-    if (raised.contains(route.context())) {
+    if (maxTsRaised.contains(route.context())) {
       return check.get();
     }
     GetRequest.Builder request = GetRequest.newBuilder().setKey(key).setVersion(commitTs);
@@ -162,7 +162,7 @@ final class ReadValidator {
                 response,
                 r -> {
                   KeyErrors.check(r.getError(), router.keyspace());
-                  raised.add(route.context());
+                  maxTsRaised.add(route.context());
                   return check.get();
                 }));
   }
@@ -171,7 +171,7 @@ final class ReadValidator {
     return context.toBuilder()
         .setIsolationLevel(IsolationLevel.RCCheckTS)
         .addResolvedLocks(txn.startTs())
-        .addAllResolvedLocks(bypass.ignorable())
+        .addAllResolvedLocks(bypass.ignorableTxns())
         .build();
   }
 
@@ -182,10 +182,10 @@ final class ReadValidator {
   private CompletableFuture<Optional<List<KvPair>>> handleCheckResponse(
       Route route, KeyError responseError, List<KvPair> pairs, Backoff backoff) {
     List<WriteConflict> locks =
-        KeyErrors.ofRead(responseError, pairs).stream().map(this::requireLock).toList();
+        KeyErrors.collectErrors(responseError, pairs).stream().map(this::requireLock).toList();
     return locks.isEmpty()
         ? Futures.finish(pairs)
-        : Futures.retryAfter(clearLocks(route, locks, backoff));
+        : Futures.retryAfter(resolveLocks(route, locks, backoff));
   }
 
   private WriteConflict requireLock(KeyError error) {
@@ -210,7 +210,7 @@ final class ReadValidator {
    * commits above the commit ts or is already gone. If it was committed, the next check of its key
    * fails.
    */
-  private CompletableFuture<?> clearLocks(Route route, List<WriteConflict> locks, Backoff backoff) {
+  private CompletableFuture<?> resolveLocks(Route route, List<WriteConflict> locks, Backoff backoff) {
     BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setVersion(commitTs);
     locks.stream().map(WriteConflict::getKey).distinct().forEach(request::addKeys);
     return router
@@ -220,23 +220,23 @@ final class ReadValidator {
             return completedFuture(null);
           }
           List<KeyError> errors =
-              KeyErrors.ofRead(response.get().getError(), response.get().getPairsList());
+              KeyErrors.collectErrors(response.get().getError(), response.get().getPairsList());
           if (errors.isEmpty()) {
             locks.forEach(lock -> bypass.onPushed(lock.getConflictTs()));
           }
           return txn.resolver()
-              .resolve(KeyErrors.locksOf(errors, router.keyspace()), bypass, backoff)
-              .thenCompose(alive -> waitOrAbort(alive, backoff));
+              .resolve(KeyErrors.extractLocks(errors, router.keyspace()), bypass, backoff)
+              .thenCompose(liveLocks -> waitOrAbort(liveLocks, backoff));
         });
   }
 
-  private CompletableFuture<Void> waitOrAbort(List<LockInfo> alive, Backoff backoff) {
-    for (LockInfo lock : alive) {
+  private CompletableFuture<Void> waitOrAbort(List<LockInfo> liveLocks, Backoff backoff) {
+    for (LockInfo lock : liveLocks) {
       if (lock.getLockVersion() > txn.startTs() || txn.nowNanos() - waitUntilNanos > 0) {
         throw conflict(lock.getKey(), KeyErrors.describe(lock, router.keyspace()));
       }
     }
-    return txn.resolver().waitFor(alive, backoff);
+    return txn.resolver().backOffIfLocked(liveLocks, backoff);
   }
 
   private RequestException conflict(ByteString key, String cause) {

@@ -32,7 +32,7 @@ public final class SafePoint {
 
   /** Fails with SNAPSHOT_TOO_OLD if versions that are visible at {@code timestamp} may be gone. */
   public CompletableFuture<Void> check(long timestamp, Backoff backoff) {
-    return fresh(backoff)
+    return fetchLatest(backoff)
         .thenAccept(safePoint -> {
           if (timestamp < safePoint) {
             throw new RequestException(
@@ -43,22 +43,22 @@ public final class SafePoint {
   }
 
   /** Returns the safe point from a PD request that is sent after this call. */
-  public CompletableFuture<Long> fresh(Backoff backoff) {
-    return router.cluster().askPd(this::share, backoff);
+  public CompletableFuture<Long> fetchLatest(Backoff backoff) {
+    return router.cluster().callPd(this::joinNextRequest, backoff);
   }
 
-  private CompletableFuture<Long> share(PdClient pd) {
-    CompletableFuture<Void> joined = new CompletableFuture<>();
+  private CompletableFuture<Long> joinNextRequest(PdClient pd) {
+    CompletableFuture<Void> registered = new CompletableFuture<>();
     CompletableFuture<Long> shared;
     synchronized (this) {
       if (next != null) {
         return next;
       }
-      shared = CompletableFuture.allOf(tail, joined).thenCompose(due -> send(pd));
+      shared = CompletableFuture.allOf(tail, registered).thenCompose(unused -> send(pd));
       next = shared;
       tail = shared.handle((safePoint, failure) -> true);
     }
-    joined.complete(null);
+    registered.complete(null);
     return shared;
   }
 

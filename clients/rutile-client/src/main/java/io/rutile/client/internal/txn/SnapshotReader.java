@@ -76,25 +76,25 @@ public final class SnapshotReader {
   }
 
   public CompletableFuture<Optional<byte[]>> get(byte[] key) {
-    byte[] target = router.keyspace().toRequest(key);
+    byte[] requestKey = router.keyspace().toRequestKey(key);
     Backoff backoff = router.backoff(timeout);
     Function<Context, GetRequest> request =
         context ->
             GetRequest.newBuilder()
                 .setContext(bypass.addTo(context))
-                .setKey(unsafeWrap(target))
+                .setKey(unsafeWrap(requestKey))
                 .setVersion(timestamp)
                 .build();
     return Futures.retry(() ->
-            router.send(target, Rpc.GET, request, backoff).thenCompose(r -> valueOf(r, backoff)))
+            router.send(requestKey, Rpc.GET, request, backoff).thenCompose(r -> handleGetResponse(r, backoff)))
         .thenCompose(value -> gc.verify(value, timeout));
   }
 
-  private CompletableFuture<Optional<Optional<byte[]>>> valueOf(
+  private CompletableFuture<Optional<Optional<byte[]>>> handleGetResponse(
       GetResponse response, Backoff backoff) {
     if (response.hasError()) {
       return Futures.retryAfter(
-          resolver.clearForRead(List.of(response.getError()), bypass, backoff));
+          resolver.resolveForRead(List.of(response.getError()), bypass, backoff));
     }
     return Futures.finish(
         response.getNotFound() ? Optional.empty() : Optional.of(response.getValue().toByteArray()));
@@ -114,9 +114,9 @@ public final class SnapshotReader {
     Fanout<ByteString> fanout = Fanout.ofKeys(router);
     return fanout
         .run(
-            router.keyspace().toSortedRequests(keys),
+            router.keyspace().toSortedRequestKeys(keys),
             router.backoff(timeout),
-            ResponseLimit.splitting(fanout, step))
+            ResponseLimit.withSplitOnOversize(fanout, step))
         .thenCompose(done -> gc.verify(found, timeout));
   }
 
@@ -131,7 +131,7 @@ public final class SnapshotReader {
             c -> request.setContext(bypass.addTo(c)).build(),
             backoff)
         .thenCompose(response ->
-            Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
+            Futures.ifPresent(response, r -> handleLocks(r.getError(), r.getPairsList(), backoff)));
   }
 
   public Cursor scan(ScanSpec spec) {
@@ -156,20 +156,20 @@ public final class SnapshotReader {
             .setVersion(timestamp);
     return router
         .attempt(
-            route, page.via(Rpc.SCAN), c -> request.setContext(bypass.addTo(c)).build(), backoff)
+            route, page.selectRpc(Rpc.SCAN), c -> request.setContext(bypass.addTo(c)).build(), backoff)
         .thenCompose(response ->
-            Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
+            Futures.ifPresent(response, r -> handleLocks(r.getError(), r.getPairsList(), backoff)));
   }
 
   /**
    * Returns the pairs if the response has no locks. Otherwise resolves or waits for the locks and
    * returns empty, so that the caller retries.
    */
-  private CompletableFuture<Optional<List<KvPair>>> unlocked(
-      KeyError ofResponse, List<KvPair> pairs, Backoff backoff) {
-    List<KeyError> errors = KeyErrors.ofRead(ofResponse, pairs);
+  private CompletableFuture<Optional<List<KvPair>>> handleLocks(
+      KeyError responseError, List<KvPair> pairs, Backoff backoff) {
+    List<KeyError> errors = KeyErrors.collectErrors(responseError, pairs);
     return errors.isEmpty()
         ? Futures.finish(pairs)
-        : Futures.retryAfter(resolver.clearForRead(errors, bypass, backoff));
+        : Futures.retryAfter(resolver.resolveForRead(errors, bypass, backoff));
   }
 }

@@ -13,8 +13,8 @@ import java.util.TreeSet;
  * transaction.
  */
 final class SnapshotReads {
-  private static final int KEYS_MAX = 16_384;
-  private static final int SCANS_MAX = 256;
+  private static final int MAX_KEYS = 16_384;
+  private static final int MAX_SCANS = 256;
 
   private final Set<byte[]> keys = new TreeSet<>(Bytes.ORDER);
   private final List<ScanSpec> scans = new ArrayList<>();
@@ -40,7 +40,7 @@ final class SnapshotReads {
   }
 
   private boolean isFull() {
-    return keys.size() == KEYS_MAX || scans.size() == SCANS_MAX;
+    return keys.size() == MAX_KEYS || scans.size() == MAX_SCANS;
   }
 
   private static boolean covers(ScanSpec scan, byte[] key) {

@@ -37,7 +37,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
    *
    * @param readTs the timestamp to push a live transaction past; 0 for a writer
    */
-  CompletableFuture<TxnStatus> of(LockInfo lock, long readTs, Backoff backoff) {
+  CompletableFuture<TxnStatus> getStatus(LockInfo lock, long readTs, Backoff backoff) {
     return check(lock, readTs, false, backoff);
   }
 
@@ -61,11 +61,11 @@ record StatusCheck(Router router, boolean ignoresTtls) {
           return send(request, backoff)
               .thenCompose(response -> {
                 LockInfo primary = response.getLockInfo();
-                boolean undecided =
+                boolean expiredAsyncCommit =
                     !forceSync
                         && primary.getUseAsyncCommit()
                         && isExpired(primary, response.getLockTtl(), now);
-                return undecided
+                return expiredAsyncCommit
                     ? decideAsyncCommit(lock, primary, readTs, backoff)
                     : completedFuture(statusOf(response, lock, readTs));
               });
@@ -119,7 +119,7 @@ record StatusCheck(Router router, boolean ignoresTtls) {
   private CompletableFuture<TxnStatus> decideAsyncCommit(
       LockInfo lock, LockInfo primary, long readTs, Backoff backoff) {
     Queue<LockInfo> locks = new ConcurrentLinkedQueue<>(List.of(primary));
-    Queue<Long> outcomes = new ConcurrentLinkedQueue<>();
+    Queue<Long> commitTimestamps = new ConcurrentLinkedQueue<>();
     return Fanout.ofKeys(router)
         .send(
             primary.getSecondariesList(),
@@ -134,26 +134,26 @@ record StatusCheck(Router router, boolean ignoresTtls) {
               KeyErrors.check(response.getError(), router.keyspace());
               locks.addAll(response.getLocksList());
               if (response.getLocksCount() < keys.size()) {
-                outcomes.add(response.getCommitTs());
+                commitTimestamps.add(response.getCommitTs());
               }
             },
             backoff)
-        .thenCompose(checked -> {
-          if (outcomes.isEmpty() && !locks.stream().allMatch(LockInfo::getUseAsyncCommit)) {
+        .thenCompose(unused -> {
+          if (commitTimestamps.isEmpty() && !locks.stream().allMatch(LockInfo::getUseAsyncCommit)) {
             return check(lock, readTs, true, backoff); // A prewrite fell back to 2PC.
           }
           long commitTs =
               Collections.max(
-                  outcomes.isEmpty()
+                  commitTimestamps.isEmpty()
                       ? locks.stream().map(LockInfo::getMinCommitTs).toList()
-                      : outcomes);
-          return finish(primary, List.of(primary.getKey()), commitTs, backoff)
+                      : commitTimestamps);
+          return commitOrRollBack(primary, List.of(primary.getKey()), commitTs, backoff)
               .thenApply(done -> new TxnStatus.Ended(commitTs));
         });
   }
 
   /** Commits keys of a lock's transaction at {@code commitTs}, or rolls them back if it is 0. */
-  CompletableFuture<Void> finish(
+  CompletableFuture<Void> commitOrRollBack(
       LockInfo lock, List<ByteString> keys, long commitTs, Backoff backoff) {
     return Fanout.ofKeys(router)
         .send(

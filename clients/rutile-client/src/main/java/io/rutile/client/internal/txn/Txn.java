@@ -73,7 +73,7 @@ public final class Txn {
   private final @Nullable ReadSet readSet;
 
   /** Request keys that were written before they were locked. Used by enqueued operations only. */
-  private final Set<ByteString> lockedLate = new HashSet<>();
+  private final Set<ByteString> writtenBeforeLock = new HashSet<>();
 
   private WriteBuffer buffer;
   private State state = State.ACTIVE;
@@ -109,9 +109,9 @@ public final class Txn {
   }
 
   public synchronized CompletableFuture<Optional<byte[]>> get(byte[] key) {
-    Optional<byte[]> own = buffer.writes().get(key);
-    if (own != null) {
-      return completedFuture(own);
+    Optional<byte[]> buffered = buffer.writes().get(key);
+    if (buffered != null) {
+      return completedFuture(buffered);
     }
     if (txn.settings().pessimistic()) {
       return getForUpdate(key);
@@ -149,15 +149,15 @@ public final class Txn {
     List<byte[]> unwritten = new ArrayList<>();
     Map<byte[], Long> increments = new TreeMap<>(Bytes.ORDER);
     for (byte[] key : keys) {
-      Optional<byte[]> own = buffer.writes().get(key);
-      if (own == null) {
+      Optional<byte[]> buffered = buffer.writes().get(key);
+      if (buffered == null) {
         unwritten.add(key);
         Long delta = buffer.increments().get(key);
         if (delta != null) {
           increments.put(key, delta);
         }
       } else {
-        own.ifPresent(value -> found.add(new Entry(key, value)));
+        buffered.ifPresent(value -> found.add(new Entry(key, value)));
       }
     }
     if (isActive() && !txn.settings().pessimistic()) {
@@ -172,29 +172,29 @@ public final class Txn {
 
   /** Locks a key, and yields this transaction's own write or else the latest committed value. */
   public synchronized CompletableFuture<Optional<byte[]>> getForUpdate(byte[] key) {
-    Optional<byte[]> own = buffer.writes().get(key);
+    Optional<byte[]> buffered = buffer.writes().get(key);
     return withIncrement(
         key,
-        lock(List.of(key), own != null)
+        lock(List.of(key), buffered != null)
             .thenApply(
-                latest -> own != null ? own : latest.stream().findFirst().map(Entry::value)));
+                latest -> buffered != null ? buffered : latest.stream().findFirst().map(Entry::value)));
   }
 
   private CompletableFuture<List<Entry>> lock(List<byte[]> keys, boolean written) {
     checkActive();
-    List<ByteString> targets = keys.stream().map(buffer::requestKey).toList();
+    List<ByteString> requestKeys = keys.stream().map(buffer::requestKey).toList();
     return locks.enqueue(() -> {
       if (written) {
-        targets.stream().filter(key -> !locks.held().containsKey(key)).forEach(lockedLate::add);
+        requestKeys.stream().filter(key -> !locks.held().containsKey(key)).forEach(writtenBeforeLock::add);
       }
-      return locks.acquire(targets).thenApply(done -> lockedValues(keys, targets));
+      return locks.acquire(requestKeys).thenApply(done -> lockedValues(keys, requestKeys));
     });
   }
 
-  private List<Entry> lockedValues(List<byte[]> keys, List<ByteString> targets) {
+  private List<Entry> lockedValues(List<byte[]> keys, List<ByteString> requestKeys) {
     List<Entry> found = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      Optional<ByteString> value = requireNonNull(locks.held().get(targets.get(i)));
+      Optional<ByteString> value = requireNonNull(locks.held().get(requestKeys.get(i)));
       if (value.isPresent()) {
         found.add(new Entry(keys.get(i), value.get().toByteArray()));
       }
@@ -264,7 +264,7 @@ public final class Txn {
         .enqueue(() ->
             prepare(writes, lockBlindWrites)
                 .thenCompose(prepared -> prepared.map(protocol).orElse(completedFuture(0L))))
-        .whenComplete((commitTs, failure) -> onCommitted(failure));
+        .whenComplete((commitTs, failure) -> onCommitFinished(failure));
   }
 
   /**
@@ -276,13 +276,13 @@ public final class Txn {
       case ACTIVE, ROLLED_BACK -> false;
       case COMMITTING -> true;
       case COMMITTED -> committer != null;
-      case COMMIT_FAILED -> RequestException.is(requireNonNull(commitFailure), Kind.UNDETERMINED);
+      case COMMIT_FAILED -> RequestException.hasKind(requireNonNull(commitFailure), Kind.UNDETERMINED);
     };
   }
 
   /** Returns whether settling has found that the commit did not happen. */
-  public synchronized boolean wasLost() {
-    return committer != null && committer.wasLost();
+  public synchronized boolean isResolvedAsAborted() {
+    return committer != null && committer.isResolvedAsAborted();
   }
 
   /**
@@ -327,10 +327,10 @@ public final class Txn {
    * Returns the reads to validate. There are none if the transaction neither writes nor locks,
    * because it is then serialized at its start ts.
    */
-  private ReadSet.Unprotected unprotectedReads(WriteBuffer writes) {
+  private ReadSet.ReadsToValidate readsToValidate(WriteBuffer writes) {
     return readSet == null || (writes.writes().isEmpty() && locks.held().isEmpty())
-        ? ReadSet.Unprotected.NONE
-        : readSet.without(writes.writes().keySet());
+        ? ReadSet.ReadsToValidate.NONE
+        : readSet.excludingWritten(writes.writes().keySet());
   }
 
   private CompletableFuture<Void> checkInserts(WriteBuffer writes) {
@@ -362,14 +362,14 @@ public final class Txn {
       keys.removeIf(locked -> {
         byte[] key = txn.router().keyspace().fromResponse(locked);
         return writes.writes().containsKey(key)
-            && (lockedLate.contains(locked) || reads.contains(key));
+            && (writtenBeforeLock.contains(locked) || reads.contains(key));
       });
     }
     return keys;
   }
 
   private Optional<Committer> newCommitter(WriteBuffer writes, boolean lockBlindWrites) {
-    ReadSet.Unprotected unprotected = unprotectedReads(writes);
+    ReadSet.ReadsToValidate toValidate = readsToValidate(writes);
     List<Mutation> mutations = writes.mutations(locks.held().keySet());
     if (mutations.isEmpty()) {
       return Optional.empty();
@@ -382,10 +382,10 @@ public final class Txn {
             primary,
             locks,
             protectedByLocks(writes, lockBlindWrites),
-            !unprotected.isEmpty());
+            !toValidate.isEmpty());
     Committer prepared =
         new Committer(
-            txn, prewriter, snapshot, commitTs -> validate(unprotected, commitTs), this::cleanUp);
+            txn, prewriter, snapshot, commitTs -> validate(toValidate, commitTs), this::cleanUp);
     synchronized (this) {
       if (interrupted) {
         throw new RequestException(Kind.INTERRUPTED, "interrupted before the prewrite");
@@ -400,15 +400,15 @@ public final class Txn {
    * Validates the reads. The safe point is checked last, because GC can remove the versions that
    * validation looks for.
    */
-  private CompletableFuture<?> validate(ReadSet.Unprotected unprotected, long commitTs) {
-    return unprotected.isEmpty()
+  private CompletableFuture<?> validate(ReadSet.ReadsToValidate toValidate, long commitTs) {
+    return toValidate.isEmpty()
         ? completedFuture(null)
         : new ReadValidator(txn, commitTs)
-            .validate(unprotected)
-            .thenCompose(valid -> snapshot.checkSafePoint());
+            .validate(toValidate)
+            .thenCompose(unused -> snapshot.checkSafePoint());
   }
 
-  private synchronized void onCommitted(@Nullable Throwable failure) {
+  private synchronized void onCommitFinished(@Nullable Throwable failure) {
     heartbeat.stop();
     if (failure == null) {
       state = State.COMMITTED;
@@ -427,8 +427,8 @@ public final class Txn {
     }
   }
 
-  private void discard(State end) {
-    state = end;
+  private void discard(State finalState) {
+    state = finalState;
     buffer = new WriteBuffer(txn.router().keyspace());
   }
 

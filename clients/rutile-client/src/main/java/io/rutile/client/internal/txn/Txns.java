@@ -69,7 +69,7 @@ public final class Txns {
         .thenApply(startTs ->
             new Txn(
                 new TxnContext(this, settings, startTs, startNanos),
-                reader(startTs, settings.timeout(), startNanos + GcGuard.YOUNG_NANOS)));
+                reader(startTs, settings.timeout(), startNanos + GcGuard.SKIP_CHECK_NANOS)));
   }
 
   /**
@@ -85,20 +85,20 @@ public final class Txns {
         .settle(parsed, backoff(timeout))
         .exceptionallyCompose(failure ->
             failedFuture(
-                RequestException.is(failure, Kind.TIMEOUT)
+                RequestException.hasKind(failure, Kind.TIMEOUT)
                     ? parsed.undetermined(Futures.unwrap(failure))
                     : failure));
   }
 
   /** Reads at a new timestamp. */
   public CompletableFuture<SnapshotReader> latestSnapshot(Duration timeout) {
-    long youngUntilNanos = nowNanos() + GcGuard.YOUNG_NANOS;
-    return timestamp(timeout).thenApply(now -> reader(now, timeout, youngUntilNanos));
+    long skipCheckUntilNanos = nowNanos() + GcGuard.SKIP_CHECK_NANOS;
+    return timestamp(timeout).thenApply(now -> reader(now, timeout, skipCheckUntilNanos));
   }
 
   /** Reads at a timestamp that PD has just issued. */
   public SnapshotReader freshSnapshot(long timestamp, Duration timeout) {
-    return reader(timestamp, timeout, nowNanos() + GcGuard.YOUNG_NANOS);
+    return reader(timestamp, timeout, nowNanos() + GcGuard.SKIP_CHECK_NANOS);
   }
 
   /** Reads at any past timestamp. */
@@ -106,8 +106,8 @@ public final class Txns {
     return reader(timestamp, timeout, nowNanos());
   }
 
-  private SnapshotReader reader(long timestamp, Duration timeout, long youngUntilNanos) {
-    GcGuard gc = new GcGuard(router, safePoint, timestamp, youngUntilNanos);
+  private SnapshotReader reader(long timestamp, Duration timeout, long skipCheckUntilNanos) {
+    GcGuard gc = new GcGuard(router, safePoint, timestamp, skipCheckUntilNanos);
     return new SnapshotReader(router, resolver, timestamp, timeout, gc);
   }
 

@@ -70,11 +70,11 @@ final class WriteBuffer {
    * @throws RequestException REJECTED if the sum overflows, or a buffered value is not a counter
    */
   void add(byte[] key, long delta) {
-    Optional<byte[]> own = writes.get(key);
-    if (own != null) {
-      writes.put(key, Optional.of(Counters.plus(key, own, delta)));
+    Optional<byte[]> buffered = writes.get(key);
+    if (buffered != null) {
+      writes.put(key, Optional.of(Counters.plus(key, buffered, delta)));
     } else {
-      increments.merge(key, delta, (pending, more) -> Counters.sum(key, pending, more));
+      increments.merge(key, delta, (pending, added) -> Counters.sum(key, pending, added));
     }
   }
 
@@ -154,6 +154,6 @@ final class WriteBuffer {
   }
 
   ByteString requestKey(byte[] key) {
-    return unsafeWrap(keyspace.toRequest(key));
+    return unsafeWrap(keyspace.toRequestKey(key));
   }
 }

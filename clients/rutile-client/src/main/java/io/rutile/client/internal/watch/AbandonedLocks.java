@@ -27,7 +27,7 @@ final class AbandonedLocks {
   /**
    * The minimum age of a lock to check. Younger transactions are numerous and almost always alive.
    */
-  private static final long AGE_MILLIS_MIN = 1_000;
+  private static final long MIN_AGE_MILLIS = 1_000;
 
   private final Router router;
   private final LockResolver resolver;
@@ -51,7 +51,7 @@ final class AbandonedLocks {
                     .setStartKey(unsafeWrap(start))
                     .setEndKey(unsafeWrap(end))
                     .setMaxVersion(
-                        TimeStamp.compose(TimeStamp.physicalMillis(now) - AGE_MILLIS_MIN, 0))
+                        TimeStamp.compose(TimeStamp.physicalMillis(now) - MIN_AGE_MILLIS, 0))
                     .setLimit(PAGE_LOCKS)
                     .build(),
                 new HashSet<>(),

@@ -31,7 +31,7 @@ public final class ChangeBuffer {
 
   private final NavigableSet<Version> changes = new TreeSet<>(Version.ORDER);
 
-  /** The commit ts of each change that was {@linkplain #borrow borrowed} and not acknowledged. */
+  /** The commit ts of each change that was {@linkplain #pollUnacknowledged borrowed} and not acknowledged. */
   private final PriorityQueue<Long> unacknowledged = new PriorityQueue<>();
 
   private final MemoryUse memory;
@@ -65,14 +65,14 @@ public final class ChangeBuffer {
 
   /** Adds a change above the resolved ts. Duplicates are ignored. */
   synchronized void add(Version change) {
-    if (isWanted(change) && changes.add(change)) {
-      account(change.bytes());
+    if (accepts(change) && changes.add(change)) {
+      addMemoryUsage(change.bytes());
     }
   }
 
   /** Records that a change exists at this position, but its value is unknown. */
   synchronized void addMissing(Version position) {
-    if (isWanted(position) && !changes.contains(position)) {
+    if (accepts(position) && !changes.contains(position)) {
       while (!changes.isEmpty() && position.isBefore(changes.last())) {
         dropLast();
       }
@@ -80,7 +80,7 @@ public final class ChangeBuffer {
     }
   }
 
-  private boolean isWanted(Version change) {
+  private boolean accepts(Version change) {
     return !closed && !change.isBefore(floor) && change.isBefore(ceiling);
   }
 
@@ -94,7 +94,7 @@ public final class ChangeBuffer {
 
   private void dropLast() {
     Version last = changes.pollLast();
-    account(-last.bytes());
+    addMemoryUsage(-last.bytes());
     ceiling = Version.position(last.commitTs(), last.key());
   }
 
@@ -169,19 +169,19 @@ public final class ChangeBuffer {
     }
   }
 
-  private void account(long delta) {
+  private void addMemoryUsage(long delta) {
     bytes += delta;
     memory.add(delta);
   }
 
   // Methods for the consumer.
 
-  private boolean hasComplete() {
+  private boolean hasResolvedChange() {
     return !changes.isEmpty() && changes.first().commitTs() <= resolvedTs;
   }
 
   private boolean isReady() {
-    return closed || failure != null || hasComplete();
+    return closed || failure != null || hasResolvedChange();
   }
 
   /** Returns the next change; null if there is none yet, or if the buffer is closed. */
@@ -190,7 +190,7 @@ public final class ChangeBuffer {
   }
 
   /** Like {@link #poll}, but the checkpoint stays below the change until {@link #acknowledge}. */
-  public @Nullable Delivery borrow() {
+  public @Nullable Delivery pollUnacknowledged() {
     return remove(true);
   }
 
@@ -198,19 +198,19 @@ public final class ChangeBuffer {
     unacknowledged.remove(commitTs);
   }
 
-  private @Nullable Delivery remove(boolean borrowed) {
+  private @Nullable Delivery remove(boolean needsAck) {
     Delivery delivery;
     boolean exhausted;
     synchronized (this) {
-      if (!hasComplete()) {
+      if (!hasResolvedChange()) {
         if (failure != null && !closed) {
           throw failure;
         }
         return null;
       }
       Version change = changes.pollFirst();
-      account(-change.bytes());
-      if (borrowed) {
+      addMemoryUsage(-change.bytes());
+      if (needsAck) {
         unacknowledged.add(change.commitTs());
       }
       delivery = new Delivery(change, removedUpTo() >= change.commitTs());

@@ -60,8 +60,8 @@ public interface Feeds {
     /**
      * Called when the subscription has ended.
      *
-     * @param verdict starts a check that fails if resubscribing cannot succeed
+     * @param retryCheck starts a check that fails if resubscribing cannot succeed
      */
-    void onEnded(Supplier<CompletableFuture<Void>> verdict);
+    void onEnded(Supplier<CompletableFuture<Void>> retryCheck);
   }
 }

@@ -7,7 +7,7 @@ final class MemoryUse {
   /** The approximate size of the objects around a key and its value. */
   static final long OVERHEAD_BYTES = 160;
 
-  private final AtomicLong own = new AtomicLong();
+  private final AtomicLong used = new AtomicLong();
   private final AtomicLong total;
 
   MemoryUse(AtomicLong total) {
@@ -15,11 +15,11 @@ final class MemoryUse {
   }
 
   void add(long bytes) {
-    own.addAndGet(bytes);
+    used.addAndGet(bytes);
     total.addAndGet(bytes);
   }
 
   long bytes() {
-    return own.get();
+    return used.get();
   }
 }

@@ -30,7 +30,7 @@ public final class RangeWatch implements Subscription.Owner {
    * Regions that are subscribed to together share a request ID, and therefore share resolved ts
    * events.
    */
-  private record Request(long id, Set<Long> regions) {}
+  private record RequestGroup(long id, Set<Long> regions) {}
 
   private final WatchGroup group;
   private final byte[] start;
@@ -47,7 +47,7 @@ public final class RangeWatch implements Subscription.Owner {
     this.start = start;
     this.end = end;
     this.memory = new MemoryUse(group.usedBytes());
-    this.buffer = new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::regulate));
+    this.buffer = new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::applyBackpressure));
   }
 
   /** Returns the buffer. Any thread may call this. */
@@ -59,25 +59,25 @@ public final class RangeWatch implements Subscription.Owner {
     subscribe(spans.add(start, end, buffer.checkpoint()), newRequest());
   }
 
-  private Request newRequest() {
-    return new Request(group.nextRequestId(), new HashSet<>());
+  private RequestGroup newRequest() {
+    return new RequestGroup(group.nextRequestId(), new HashSet<>());
   }
 
-  private void subscribe(Span span, Request request) {
-    whenDone(
+  private void subscribe(Span span, RequestGroup request) {
+    callAsync(
         () -> group.feeds().locate(span.start),
         () -> spans.contains(span),
         leader -> subscribe(span, leader, request));
   }
 
   /** Subscribes to the part of the span that is in this region, and continues with the rest. */
-  private void subscribe(Span whole, Feeds.Leader leader, Request request) {
-    Span span = whole;
-    byte[] cut = Bytes.smallerEnd(whole.end, leader.end());
-    if (!Arrays.equals(cut, whole.end)) {
-      spans.remove(whole);
-      span = spans.add(whole.start, cut, whole.resolvedTs());
-      subscribe(spans.add(cut, whole.end, whole.resolvedTs()), request);
+  private void subscribe(Span original, Feeds.Leader leader, RequestGroup request) {
+    Span span = original;
+    byte[] splitKey = Bytes.smallerEnd(original.end, leader.end());
+    if (!Arrays.equals(splitKey, original.end)) {
+      spans.remove(original);
+      span = spans.add(original.start, splitKey, original.resolvedTs());
+      subscribe(spans.add(splitKey, original.end, original.resolvedTs()), request);
     }
     span = joinNeighbors(span, leader);
     long requestId = request.regions().add(leader.regionId()) ? request.id() : newRequest().id();
@@ -112,15 +112,15 @@ public final class RangeWatch implements Subscription.Owner {
   }
 
   @Override
-  public void checkSafePoint(Subscription subscription, long checkpointTs, Runnable then) {
-    whenDone(
+  public void checkSafePoint(Subscription subscription, long checkpointTs, Runnable callback) {
+    callAsync(
         () ->
             group
                 .feeds()
                 .safePoint()
                 .thenAccept(safePoint -> requireHistory(checkpointTs, safePoint)),
         () -> isCurrent(subscription),
-        passed -> then.run());
+        unused -> callback.run());
   }
 
   static void requireHistory(long checkpointTs, long safePoint) {
@@ -142,7 +142,7 @@ public final class RangeWatch implements Subscription.Owner {
       subscriptions.values().forEach(subscription -> subscription.hurry(commitTs));
     }
     group.enforceLimit();
-    regulate();
+    applyBackpressure();
   }
 
   @Override
@@ -150,22 +150,22 @@ public final class RangeWatch implements Subscription.Owner {
     spans.advance(subscription.span(), timestamp);
     subscription.hurry(newestCommitTs);
     buffer.advance(spans.resolvedTs());
-    regulate();
+    applyBackpressure();
   }
 
   @Override
-  public void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> verdict) {
+  public void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> retryCheck) {
     Span span = subscription.span();
     unsubscribe(span);
     int failures = span.failures++;
-    whenDone(
-        () -> verdict.get().thenCompose(passed -> group.feeds().pause(failures)),
+    callAsync(
+        () -> retryCheck.get().thenCompose(unused -> group.feeds().pause(failures)),
         () -> spans.contains(span),
         due -> subscribe(span, newRequest()));
   }
 
   /** Backpressure: unsubscribes while the buffer is full, and resubscribes once it is consumed. */
-  private void regulate() {
+  private void applyBackpressure() {
     if (!stopped && buffer.isFull()) {
       dropSpans();
       if (buffer.isExhausted()) {
@@ -215,7 +215,7 @@ public final class RangeWatch implements Subscription.Owner {
     } else {
       buffer.shed();
     }
-    regulate();
+    applyBackpressure();
   }
 
   @Override
@@ -233,26 +233,26 @@ public final class RangeWatch implements Subscription.Owner {
    * Makes a call, and continues on the watch thread if its result is still wanted. A watch outlasts
    * any outage, so a timeout repeats the call; other failures end the watch.
    */
-  private <T> void whenDone(
-      Supplier<CompletableFuture<T>> call, BooleanSupplier wanted, Consumer<T> then) {
+  private <T> void callAsync(
+      Supplier<CompletableFuture<T>> call, BooleanSupplier isStillNeeded, Consumer<T> callback) {
     Async.whenComplete(
         call.get(),
         (result, failure) ->
             group
                 .thread()
                 .execute(() -> {
-                  if (!wanted.getAsBoolean()) {
+                  if (!isStillNeeded.getAsBoolean()) {
                     return;
                   }
                   if (failure == null) {
-                    then.accept(result);
-                  } else if (RequestException.is(failure, RequestException.Kind.TIMEOUT)) {
-                    whenDone(call, wanted, then);
+                    callback.accept(result);
+                  } else if (RequestException.hasKind(failure, RequestException.Kind.TIMEOUT)) {
+                    callAsync(call, isStillNeeded, callback);
                   } else {
                     Throwable cause = Futures.unwrap(failure);
                     fail(
-                        cause instanceof RuntimeException known
-                            ? known
+                        cause instanceof RuntimeException unchecked
+                            ? unchecked
                             : new IllegalStateException(cause));
                   }
                 }));

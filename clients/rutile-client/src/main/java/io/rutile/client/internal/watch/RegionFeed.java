@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * whether another attempt makes sense. Owned by the watch thread.
  */
 final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
-  private static final Duration UNBLOCK_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RESOLVE_LOCKS_TIMEOUT = Duration.ofSeconds(10);
 
   /** The region, stream and key range of a subscription. The bounds are request keys. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -34,25 +34,25 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   private final Router router;
   private final AbandonedLocks locks;
   private final Feeds.Listener listener;
-  private final Supplier<StoreStream> privateStreams;
+  private final Supplier<StoreStream> streamFactory;
   private boolean cancelled;
-  private int unblocks;
+  private int resolveAttempts;
 
   /**
-   * @param privateStreams opens another stream to the same store
+   * @param streamFactory opens another stream to the same store
    */
   RegionFeed(
       Target target,
       Router router,
       AbandonedLocks locks,
       Feeds.Listener listener,
-      Supplier<StoreStream> privateStreams) {
+      Supplier<StoreStream> streamFactory) {
     this.target = target;
     this.route = target.route();
     this.router = router;
     this.locks = locks;
     this.listener = listener;
-    this.privateStreams = privateStreams;
+    this.streamFactory = streamFactory;
   }
 
   void register(long checkpointTs) {
@@ -69,16 +69,16 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
     Keyspace keyspace = router.keyspace();
     return ChangeDataRequest.newBuilder()
         .setRequestId(target.requestId())
-        .setStartKey(unsafeWrap(keyspace.toRegion(target.start())))
+        .setStartKey(unsafeWrap(keyspace.toRegionKey(target.start())))
         .setEndKey(
             target.end().length == 0
                 ? ByteString.EMPTY
-                : unsafeWrap(keyspace.toRegion(target.end())));
+                : unsafeWrap(keyspace.toRegionKey(target.end())));
   }
 
   @Override
   public void hurry(long timestamp) {
-    target.stream().hurry(target.requestId(), timestamp);
+    target.stream().requestResolvedTs(target.requestId(), timestamp);
   }
 
   /**
@@ -89,14 +89,14 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   public CompletableFuture<?> unblock() {
     byte[] start = target.start();
     byte[] end = target.end();
-    if (unblocks++ % 2 == 1) {
+    if (resolveAttempts++ % 2 == 1) {
       // A store may compute one resolved ts for the whole region, so any lock in the region can
       // hold it back.
-      byte[] first = router.keyspace().toRequest(Bytes.EMPTY);
+      byte[] first = router.keyspace().toRequestKey(Bytes.EMPTY);
       start = Bytes.compare(route.start(), first) > 0 ? route.start() : first;
-      end = Bytes.smallerEnd(route.end(), router.keyspace().endToRequest(Bytes.EMPTY));
+      end = Bytes.smallerEnd(route.end(), router.keyspace().toRequestEndKey(Bytes.EMPTY));
     }
-    return locks.resolve(start, end, router.backoff(UNBLOCK_TIMEOUT));
+    return locks.resolve(start, end, router.backoff(RESOLVE_LOCKS_TIMEOUT));
   }
 
   @Override
@@ -138,7 +138,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
             "the store rejected the watch: " + text);
       }
     } else if (error.hasClusterIdMismatch()) {
-      router.regions().unreachable(route); // A store of another cluster has taken over the address.
+      router.regions().markUnreachable(route); // A store of another cluster has taken over the address.
       retry();
     } else if (error.hasRegionNotFound()) {
       router.regions().invalidate(route);
@@ -162,7 +162,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
         regionError.setEpochNotMatch(error.getEpochNotMatch());
       }
       // The returned backoff is ignored, because the watch has its own.
-      router.onRegionError(route, regionError.build(), router.backoff(UNBLOCK_TIMEOUT));
+      router.onRegionError(route, regionError.build(), router.backoff(RESOLVE_LOCKS_TIMEOUT));
     }
   }
 
@@ -176,7 +176,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
           fail(Kind.REJECTED, "the store does not serve EventFeedV2, which a watch needs");
       case PERMISSION_DENIED -> listener.onEnded(this::checkPermission);
       default -> {
-        router.regions().unreachable(route);
+        router.regions().markUnreachable(route);
         retry();
       }
     }
@@ -188,8 +188,8 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
    * stream, using the nonexistent region 0.
    */
   private CompletableFuture<Void> checkPermission() {
-    CompletableFuture<Void> verdict = new CompletableFuture<>();
-    StoreStream stream = privateStreams.get();
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    StoreStream stream = streamFactory.get();
     stream.register(
         requestForRange(),
         new StoreStream.Receiver() {
@@ -202,21 +202,21 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
           @Override
           public void onError(Error regionNotFound) {
             stream.closeIfUnused();
-            verdict.complete(null);
+            result.complete(null);
           }
 
           @Override
           public void onStreamClosed(Status status) {
             if (status.getCode() == Status.Code.PERMISSION_DENIED) {
-              verdict.completeExceptionally(
+              result.completeExceptionally(
                   new RequestException(
                       Kind.PERMISSION_DENIED, String.valueOf(status.getDescription())));
             } else {
-              verdict.complete(null);
+              result.complete(null);
             }
           }
         });
-    return verdict;
+    return result;
   }
 
   private void retry() {

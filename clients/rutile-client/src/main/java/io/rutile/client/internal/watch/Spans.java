@@ -41,23 +41,23 @@ final class Spans {
   Span add(byte[] start, byte[] end, long resolvedTs) {
     Span span = new Span(start, end, resolvedTs);
     byStart.put(start, span);
-    count(resolvedTs, 1);
+    adjustCount(resolvedTs, 1);
     return span;
   }
 
   void remove(Span span) {
     byStart.remove(span.start);
-    count(span.resolvedTs, -1);
+    adjustCount(span.resolvedTs, -1);
   }
 
   /** Merges two adjacent spans into one with the lower of their resolved timestamps. */
-  Span join(Span one, Span other) {
-    remove(one);
-    remove(other);
-    long resolvedTs = Math.min(one.resolvedTs, other.resolvedTs);
-    return Bytes.compare(one.start, other.start) < 0
-        ? add(one.start, other.end, resolvedTs)
-        : add(other.start, one.end, resolvedTs);
+  Span join(Span first, Span second) {
+    remove(first);
+    remove(second);
+    long resolvedTs = Math.min(first.resolvedTs, second.resolvedTs);
+    return Bytes.compare(first.start, second.start) < 0
+        ? add(first.start, second.end, resolvedTs)
+        : add(second.start, first.end, resolvedTs);
   }
 
   boolean contains(Span span) {
@@ -65,13 +65,13 @@ final class Spans {
   }
 
   void advance(Span span, long resolvedTs) {
-    count(span.resolvedTs, -1);
+    adjustCount(span.resolvedTs, -1);
     span.resolvedTs = resolvedTs;
     span.failures = 0;
-    count(resolvedTs, 1);
+    adjustCount(resolvedTs, 1);
   }
 
-  private void count(long resolvedTs, int change) {
+  private void adjustCount(long resolvedTs, int change) {
     countByResolvedTs.merge(resolvedTs, change, (a, b) -> a + b == 0 ? null : a + b);
   }
 

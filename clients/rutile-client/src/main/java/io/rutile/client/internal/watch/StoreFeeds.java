@@ -21,10 +21,10 @@ final class StoreFeeds implements Feeds {
   /** How long a lookup runs before its watch checks whether it is still needed. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private static final long PAUSE_MILLIS_MAX = 500;
+  private static final long MAX_PAUSE_MILLIS = 500;
 
   /** Starts the pauses at 16 ms, because a thousand watches may be retrying together. */
-  private static final int PAUSE_HEAD_START = 3;
+  private static final int INITIAL_BACKOFF_STEP = 3;
 
   private final Router router;
   private final SafePoint safePoint;
@@ -72,7 +72,7 @@ final class StoreFeeds implements Feeds {
               .thenComposeAsync(
                   previous -> {
                     nextSafePoint = null;
-                    return safePoint.fresh(router.backoff(TIMEOUT));
+                    return safePoint.fetchLatest(router.backoff(TIMEOUT));
                   },
                   thread);
       nextSafePoint = lastSafePoint;
@@ -83,7 +83,7 @@ final class StoreFeeds implements Feeds {
   @Override
   public CompletableFuture<Void> pause(int failures) {
     long entropy = router.cluster().clock().monotonicNanos();
-    Duration delay = Backoff.delay(PAUSE_HEAD_START + failures, PAUSE_MILLIS_MAX, entropy);
+    Duration delay = Backoff.delay(INITIAL_BACKOFF_STEP + failures, MAX_PAUSE_MILLIS, entropy);
     CompletableFuture<Void> due = new CompletableFuture<>();
     router.cluster().watchdog().schedule(() -> due.complete(null), delay.toNanos());
     return due;
@@ -133,7 +133,7 @@ final class StoreFeeds implements Feeds {
         long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener) {
       StoreStream stream =
           streams.compute(
-              store, (key, open) -> open == null || open.isClosed() ? openStream(store) : open);
+              store, (key, existing) -> existing == null || existing.isClosed() ? openStream(store) : existing);
       RegionFeed feed =
           new RegionFeed(
               new RegionFeed.Target(route, stream, requestId, start, end),

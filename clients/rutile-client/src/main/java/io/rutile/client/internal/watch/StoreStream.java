@@ -36,7 +36,7 @@ final class StoreStream {
   /** TiKV enables the protocol features that this version of TiCDC supports. */
   private static final String PROTOCOL_VERSION = "7.5.0";
 
-  private static final int MESSAGES_AHEAD = 8;
+  private static final int PREFETCH_MESSAGES = 8;
 
   /** Gets the events of one subscription. */
   interface Receiver {
@@ -56,8 +56,8 @@ final class StoreStream {
   private final Header header;
   private final Executor thread;
   private final Map<Id, Receiver> receivers = new HashMap<>();
-  private final Map<Long, Long> hurriedTsByRequest = new HashMap<>();
-  private volatile boolean storeHurries;
+  private final Map<Long, Long> requestedTsByRequestId = new HashMap<>();
+  private volatile boolean supportsResolvedTsRequests;
   private boolean closed;
 
   StoreStream(Channel channel, long clusterId, Executor thread) {
@@ -69,7 +69,7 @@ final class StoreStream {
     headers.put(FEATURES, "stream-multiplexing");
     headers.put(WATCH, "1");
     call.start(new Events(), headers);
-    call.request(MESSAGES_AHEAD);
+    call.request(PREFETCH_MESSAGES);
   }
 
   boolean isClosed() {
@@ -95,23 +95,23 @@ final class StoreStream {
    * Asks the store to advance the resolved ts. One message covers all regions of a request, so
    * sending is deferred until the current task ends.
    */
-  void hurry(long requestId, long timestamp) {
-    if (!storeHurries) {
+  void requestResolvedTs(long requestId, long timestamp) {
+    if (!supportsResolvedTsRequests) {
       return; // TiKV would crash on NotifyTxnStatus.
     }
-    if (hurriedTsByRequest.isEmpty()) {
-      thread.execute(this::sendHurried);
+    if (requestedTsByRequestId.isEmpty()) {
+      thread.execute(this::sendResolvedTsRequests);
     }
-    hurriedTsByRequest.merge(requestId, timestamp, Math::max);
+    requestedTsByRequestId.merge(requestId, timestamp, Math::max);
   }
 
-  private void sendHurried() {
-    hurriedTsByRequest.forEach((requestId, timestamp) -> {
+  private void sendResolvedTsRequests() {
+    requestedTsByRequestId.forEach((requestId, timestamp) -> {
       ChangeDataRequest.Builder request = ChangeDataRequest.newBuilder().setRequestId(requestId);
       request.getNotifyTxnStatusBuilder().addTxnStatusBuilder().setCommitTs(timestamp);
       send(request);
     });
-    hurriedTsByRequest.clear();
+    requestedTsByRequestId.clear();
   }
 
   private void send(ChangeDataRequest.Builder request) {
@@ -150,16 +150,16 @@ final class StoreStream {
 
   private void onClosed(Status status) {
     closed = true;
-    List<Receiver> lost = List.copyOf(receivers.values());
+    List<Receiver> affected = List.copyOf(receivers.values());
     receivers.clear();
-    lost.forEach(receiver -> receiver.onStreamClosed(status));
+    affected.forEach(receiver -> receiver.onStreamClosed(status));
   }
 
   /** Called on a transport thread. */
   private final class Events extends ClientCall.Listener<ChangeDataEvent> {
     @Override
     public void onHeaders(Metadata headers) {
-      storeHurries = headers.containsKey(WATCH);
+      supportsResolvedTsRequests = headers.containsKey(WATCH);
     }
 
     @Override

@@ -15,7 +15,7 @@ public final class WatchGroup {
    * Limits lock resolution, because an overloaded store stalls all of its watches and must not get
    * much additional load.
    */
-  private static final int UNBLOCKS_PER_TICK = 32;
+  private static final int MAX_LOCK_RESOLUTIONS_PER_TICK = 32;
 
   private final Feeds feeds;
   private final Executor thread;
@@ -61,7 +61,7 @@ public final class WatchGroup {
     watches.forEach(watch -> stalled.addAll(watch.tick()));
     stalled.removeIf(subscription -> subscription.overdueTicks() < 0);
     stalled.sort(Comparator.comparingInt(Subscription::overdueTicks).reversed());
-    stalled.stream().limit(UNBLOCKS_PER_TICK).forEach(Subscription::unblock);
+    stalled.stream().limit(MAX_LOCK_RESOLUTIONS_PER_TICK).forEach(Subscription::unblock);
   }
 
   /** Frees memory until usage is within the limit, always from the watch that can free the most. */

@@ -56,7 +56,7 @@ public final class Watches {
   /** Fails if changes after the timestamp may have been garbage collected. */
   public CompletableFuture<Void> checkHistory(long fromTs, Duration timeout) {
     return safePoint
-        .fresh(router.backoff(timeout))
+        .fetchLatest(router.backoff(timeout))
         .thenAccept(current -> RangeWatch.requireHistory(fromTs, current));
   }
 
@@ -69,8 +69,8 @@ public final class Watches {
     RangeWatch watch =
         new RangeWatch(
             group,
-            keyspace.toRequest(prefix),
-            keyspace.endToRequest(Bytes.prefixEnd(prefix)),
+            keyspace.toRequestKey(prefix),
+            keyspace.toRequestEndKey(Bytes.prefixEnd(prefix)),
             fromTs);
     open.put(watch.buffer(), watch);
     execute(() -> group.add(watch));

@@ -43,7 +43,7 @@ class ReadSetTest {
       Arrays.fill(expected, read.from(), Math.max(read.to(), read.from() + 1), 1);
     }
 
-    ReadSet.Unprotected result = reads.without(Set.of());
+    ReadSet.ReadsToValidate result = reads.excludingWritten(Set.of());
     long[] covered = new long[KEYS];
     Arrays.setAll(
         covered,
@@ -62,7 +62,7 @@ class ReadSetTest {
       reads.add(new KeyRange(key(0), key(i)));
     }
 
-    assertThat(reads.without(Set.of()).ranges()).containsExactly(new KeyRange(key(0), key(99)));
+    assertThat(reads.excludingWritten(Set.of()).ranges()).containsExactly(new KeyRange(key(0), key(99)));
   }
 
   private static byte[] key(int number) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BootClock implements Clock {
   private static final int CLOCK_BOOTTIME = 7;
-  private static final @Nullable MethodHandle SINCE_BOOT = sinceBoot();
+  private static final @Nullable MethodHandle CLOCK_GETTIME = linkClockGettime();
 
   @Override
   public long wallMillis() {
@@ -27,17 +27,17 @@ public final class BootClock implements Clock {
 
   @Override
   public long monotonicNanos() {
-    if (SINCE_BOOT == null) {
+    if (CLOCK_GETTIME == null) {
       return System.nanoTime();
     }
     long[] time = new long[2];
-    int failure;
+    int status;
     try { // The JIT is only guaranteed to make a direct call if the handle is a constant.
-      failure = (int) SINCE_BOOT.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
+      status = (int) CLOCK_GETTIME.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
     } catch (Throwable e) {
       throw new IllegalStateException("failed to read the time since boot", e);
     }
-    if (failure != 0) {
+    if (status != 0) {
       throw new IllegalStateException("failed to read the time since boot");
     }
     return TimeUnit.SECONDS.toNanos(time[0]) + time[1];
@@ -59,7 +59,7 @@ public final class BootClock implements Clock {
    * is made once, because its values are not comparable with {@link System#nanoTime}.
    */
   @SuppressWarnings("restricted") // One call into the C library.
-  private static @Nullable MethodHandle sinceBoot() {
+  private static @Nullable MethodHandle linkClockGettime() {
     if (!System.getProperty("os.name").equals("Linux")) {
       return null;
     }

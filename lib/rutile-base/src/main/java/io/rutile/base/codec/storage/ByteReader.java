@@ -89,18 +89,18 @@ public final class ByteReader {
   /** Reads an unsigned LEB128 varint of at most ten bytes. */
   public long readVarint() {
     long value = 0;
-    int at = position;
+    int offset = position;
     for (int shift = 0; shift < 64; shift += 7) {
-      if (at >= limit) {
+      if (offset >= limit) {
         throw endOfInput(1);
       }
-      byte b = bytes[at++];
+      byte b = bytes[offset++];
       if (shift == 63 && (b & 0xFF) > 1) {
         break;
       }
       value |= (long) (b & 0x7F) << shift;
       if (b >= 0) {
-        position = at;
+        position = offset;
         return value;
       }
     }
@@ -163,11 +163,11 @@ public final class ByteReader {
     }
   }
 
-  private CorruptionException endOfInput(long wanted) {
+  private CorruptionException endOfInput(long neededBytes) {
     return new CorruptionException(
         ErrorCodes.CODEC_IO,
         "unexpected end of input: "
-            + wanted
+            + neededBytes
             + " bytes needed at offset "
             + position
             + ", "

@@ -37,14 +37,14 @@ public final class ByteWriter {
   }
 
   public ByteWriter writeByte(int value) {
-    ensure(1);
+    ensureRemaining(1);
     bytes[size++] = (byte) value;
     return this;
   }
 
   /** Writes a big-endian long, which preserves the order of unsigned numbers. */
   public ByteWriter writeLong(long value) {
-    ensure(Long.BYTES);
+    ensureRemaining(Long.BYTES);
     Numbers.putLong(bytes, size, value);
     size += Long.BYTES;
     return this;
@@ -61,7 +61,7 @@ public final class ByteWriter {
   }
 
   public ByteWriter writeInt(int value) {
-    ensure(Integer.BYTES);
+    ensureRemaining(Integer.BYTES);
     Numbers.putInt(bytes, size, value);
     size += Integer.BYTES;
     return this;
@@ -69,7 +69,7 @@ public final class ByteWriter {
 
   /** Writes an unsigned LEB128 varint of one to ten bytes. */
   public ByteWriter writeVarint(long value) {
-    ensure(Numbers.MAX_VARINT_BYTES);
+    ensureRemaining(Numbers.MAX_VARINT_BYTES);
     size = Numbers.putVarint(bytes, size, value);
     return this;
   }
@@ -84,7 +84,7 @@ public final class ByteWriter {
   }
 
   public ByteWriter write(byte[] source, int from, int length) {
-    ensure(length);
+    ensureRemaining(length);
     System.arraycopy(source, from, bytes, size, length);
     size += length;
     return this;
@@ -95,8 +95,8 @@ public final class ByteWriter {
    *
    * @return their offset
    */
-  public int leave(int length) {
-    ensure(length);
+  public int reserve(int length) {
+    ensureRemaining(length);
     int start = size;
     size += length;
     return start;
@@ -118,9 +118,9 @@ public final class ByteWriter {
     return bytes;
   }
 
-  private void ensure(int more) {
-    if (bytes.length - size < more) {
-      bytes = memory.ensureCapacity(bytes, (long) size + more);
+  private void ensureRemaining(int length) {
+    if (bytes.length - size < length) {
+      bytes = memory.ensureCapacity(bytes, (long) size + length);
     }
   }
 }

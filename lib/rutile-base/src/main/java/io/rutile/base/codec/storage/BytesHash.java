@@ -22,15 +22,15 @@ public final class BytesHash {
   /** The hash of bytes [from, to). */
   public static long of(byte[] bytes, int from, int to) {
     long hash = MULTIPLIER * (to - from + 1L);
-    int at = from;
-    for (; at + Long.BYTES <= to; at += Long.BYTES) {
-      hash = mix(hash ^ (long) LONGS.get(bytes, at));
+    int offset = from;
+    for (; offset + Long.BYTES <= to; offset += Long.BYTES) {
+      hash = mix(hash ^ (long) LONGS.get(bytes, offset));
     }
-    long rest = 0;
-    for (; at < to; at++) {
-      rest = rest << Byte.SIZE | bytes[at] & 0xFF;
+    long tail = 0;
+    for (; offset < to; offset++) {
+      tail = tail << Byte.SIZE | bytes[offset] & 0xFF;
     }
-    return mix(hash ^ rest);
+    return mix(hash ^ tail);
   }
 
   private static long mix(long value) {

@@ -1,9 +1,9 @@
 package io.rutile.base.codec.storage;
 
-import static io.rutile.base.codec.MemComparable.FULL;
-import static io.rutile.base.codec.MemComparable.GROUP;
-import static io.rutile.base.codec.MemComparable.STEP;
-import static io.rutile.base.codec.MemComparable.bad;
+import static io.rutile.base.codec.MemComparable.FULL_GROUP_MARKER;
+import static io.rutile.base.codec.MemComparable.GROUP_SIZE;
+import static io.rutile.base.codec.MemComparable.ENCODED_GROUP_SIZE;
+import static io.rutile.base.codec.MemComparable.invalidEncoding;
 
 import io.rutile.base.codec.MemComparable;
 import io.rutile.base.codec.Numbers;
@@ -71,46 +71,46 @@ public final class KeyCodec {
 
   /** The length of {@code K}, given an off-heap {@code MCE(K)}. */
   public static int decodedLength(long address, int length) {
-    if (length < STEP || length % STEP != 0) {
-      throw bad("length is not a multiple of the group size", length);
+    if (length < ENCODED_GROUP_SIZE || length % ENCODED_GROUP_SIZE != 0) {
+      throw invalidEncoding("length is not a multiple of the group size", length);
     }
-    int padding = FULL - (OffHeap.getByte(address + length - 1) & 0xFF);
-    if (padding == 0 || padding > GROUP) {
-      throw bad("bad marker byte", length - 1);
+    int padding = FULL_GROUP_MARKER - (OffHeap.getByte(address + length - 1) & 0xFF);
+    if (padding == 0 || padding > GROUP_SIZE) {
+      throw invalidEncoding("bad marker byte", length - 1);
     }
-    return length / STEP * GROUP - padding;
+    return length / ENCODED_GROUP_SIZE * GROUP_SIZE - padding;
   }
 
   /** The byte at an offset of {@code K}, read in place from an off-heap {@code MCE(K)}. */
   public static byte byteAt(long address, int offset) {
-    return OffHeap.getByte(address + offset + offset / GROUP);
+    return OffHeap.getByte(address + offset + offset / GROUP_SIZE);
   }
 
   /** Like {@link #byteAt}, for a big-endian long. The caller checks that {@code K} contains it. */
   public static long longAt(long address, int offset) {
-    long group = address + (long) (offset / GROUP) * STEP;
-    int skippedBits = offset % GROUP * Byte.SIZE;
+    long group = address + (long) (offset / GROUP_SIZE) * ENCODED_GROUP_SIZE;
+    int skippedBits = offset % GROUP_SIZE * Byte.SIZE;
     long high = OffHeap.getBigEndianLong(group);
     return skippedBits == 0
         ? high
         : high << skippedBits
-            | OffHeap.getBigEndianLong(group + STEP) >>> (Long.SIZE - skippedBits);
+            | OffHeap.getBigEndianLong(group + ENCODED_GROUP_SIZE) >>> (Long.SIZE - skippedBits);
   }
 
   /**
    * Decodes an off-heap {@code MCE(K)} into an array.
    *
-   * @param out must have room for {@link #decodedLength} bytes starting at {@code at}
+   * @param out must have room for {@link #decodedLength} bytes starting at {@code outOffset}
    * @return the index after the key
    */
-  public static int decode(long address, int length, byte[] out, int at) {
-    int end = at + decodedLength(address, length);
-    int target = at;
+  public static int decode(long address, int length, byte[] out, int outOffset) {
+    int end = outOffset + decodedLength(address, length);
+    int target = outOffset;
     long group = address;
-    for (; end - target >= GROUP; group += STEP, target += GROUP) {
+    for (; end - target >= GROUP_SIZE; group += ENCODED_GROUP_SIZE, target += GROUP_SIZE) {
       Numbers.putLong(out, target, OffHeap.getBigEndianLong(group));
-      if (OffHeap.getByte(group + GROUP) != (byte) FULL) {
-        throw bad("bad marker byte", (int) (group - address) + GROUP);
+      if (OffHeap.getByte(group + GROUP_SIZE) != (byte) FULL_GROUP_MARKER) {
+        throw invalidEncoding("bad marker byte", (int) (group - address) + GROUP_SIZE);
       }
     }
     long last = OffHeap.getBigEndianLong(group);
@@ -118,7 +118,7 @@ public final class KeyCodec {
       out[target] = (byte) (last >>> (Long.SIZE - Byte.SIZE));
     }
     if (last != 0) {
-      throw bad("non-zero padding", (int) (group - address));
+      throw invalidEncoding("non-zero padding", (int) (group - address));
     }
     return end;
   }

@@ -16,7 +16,7 @@ import org.rocksdb.SstFileReaderIterator;
  * no samples. Owned by one thread.
  */
 final class BlockSamples {
-  private static final int BLOCKS = 2;
+  private static final int BLOCKS_PER_SAMPLE = 2;
 
   /** Ends a sample after this many bytes, in case no block boundary is detected. */
   private static final long MAX_RAW_BYTES = 1 << 20;
@@ -80,7 +80,7 @@ final class BlockSamples {
       }
       step.run();
       long now = PerfContext.readCounters().blockReadBytes();
-      if (now != read && blocks++ == BLOCKS) {
+      if (now != read && blocks++ == BLOCKS_PER_SAMPLE) {
         samples.add(new SstSummary(read - before, rawBytes, puts, 0));
         return;
       }

@@ -57,7 +57,7 @@ public final class SstCatalog {
    *
    * @param complete whether all keys were read; otherwise the file may have newer ones
    */
-  public record Newest(long timestamp, boolean complete) {
+  public record NewestTimestamp(long timestamp, boolean complete) {
     public boolean isAfter(long other) {
       return Long.compareUnsigned(timestamp, other) > 0;
     }
@@ -66,14 +66,14 @@ public final class SstCatalog {
   /** A file's cached properties. Each is null until it is first needed. */
   private static final class CachedProperties {
     volatile @Nullable SstSummary summary;
-    volatile @Nullable Newest newest;
+    volatile @Nullable NewestTimestamp newest;
     volatile @Nullable Boolean uniform;
     volatile @Nullable Long spanBytes;
   }
 
   @FunctionalInterface
   private interface FileRead<T> {
-    T from(SstFileReader reader) throws RocksDBException, IOException;
+    T apply(SstFileReader reader) throws RocksDBException, IOException;
   }
 
   private final Path directory;
@@ -100,7 +100,7 @@ public final class SstCatalog {
    * @param upper the exclusive upper bound; empty for none
    */
   public List<LevelFiles> levels(ColumnFamilyHandle cf, byte[] lower, byte[] upper) {
-    return LevelFiles.in(database.getNativeHandle(), cf.getNativeHandle(), lower, upper);
+    return LevelFiles.list(database.getNativeHandle(), cf.getNativeHandle(), lower, upper);
   }
 
   /** The files that overlap [start, end). */
@@ -121,12 +121,12 @@ public final class SstCatalog {
    * The files above the last level. Listing files holds the DB mutex and blocks new snapshots, so
    * this lists them in pages. The page boundaries come from the previous call.
    */
-  public List<Sst> upperLevels(ColumnFamilyHandle cf) {
+  public List<Sst> upperLevelFiles(ColumnFamilyHandle cf) {
     Map<String, Sst> files = new HashMap<>();
     byte[] from = Bytes.EMPTY;
     for (byte[] to : pageEnds.getOrDefault(cf.getID(), List.of(Bytes.EMPTY))) {
       for (int level = 0; level < LAST_LEVEL; level++) {
-        LevelFiles.in(database.getNativeHandle(), cf.getNativeHandle(), level, from, to)
+        LevelFiles.list(database.getNativeHandle(), cf.getNativeHandle(), level, from, to)
             .forEach(page -> page.files().forEach(file -> files.put(file.name(), file)));
       }
       from = to;
@@ -146,24 +146,24 @@ public final class SstCatalog {
    * Returns a summary with the file's estimated compression ratio within [start, end). This is the
    * whole file's summary unless compression varies widely within the file.
    */
-  public SstSummary typical(Sst file, byte[] start, byte[] end) {
-    SstSummary whole = summary(file.name());
-    if (whole.rawBytes() < MIN_SAMPLED_BYTES
+  public SstSummary summaryForRange(Sst file, byte[] start, byte[] end) {
+    SstSummary fileSummary = summary(file.name());
+    if (fileSummary.rawBytes() < MIN_SAMPLED_BYTES
         || Thread.currentThread().isVirtual()
-        || isUniform(file, whole)) {
-      return whole;
+        || isUniform(file, fileSummary)) {
+      return fileSummary;
     }
     byte[] upper = Bytes.smallerEnd(end, Bytes.next(file.largest()));
     // Clamp the file's mean ratio to the range of the samples.
     List<SstSummary> samples = new ArrayList<>(sample(file, start, upper));
-    samples.sort(Comparator.comparingDouble(SstSummary::compression));
+    samples.sort(Comparator.comparingDouble(SstSummary::compressionRatio));
     if (samples.isEmpty()) {
-      return whole;
+      return fileSummary;
     }
-    if (whole.compression() < samples.getFirst().compression()) {
+    if (fileSummary.compressionRatio() < samples.getFirst().compressionRatio()) {
       return samples.getFirst();
     }
-    return whole.compression() > samples.getLast().compression() ? samples.getLast() : whole;
+    return fileSummary.compressionRatio() > samples.getLast().compressionRatio() ? samples.getLast() : fileSummary;
   }
 
   /**
@@ -180,13 +180,13 @@ public final class SstCatalog {
     return bytes;
   }
 
-  private boolean isUniform(Sst file, SstSummary whole) {
+  private boolean isUniform(Sst file, SstSummary fileSummary) {
     CachedProperties cached = cached(file.name());
     Boolean uniform = cached.uniform;
     if (uniform == null) {
       uniform =
           sample(file, file.smallest(), Bytes.next(file.largest())).stream()
-              .mapToDouble(sample -> sample.compression() / whole.compression())
+              .mapToDouble(sample -> sample.compressionRatio() / fileSummary.compressionRatio())
               .allMatch(factor -> factor < UNIFORM_FACTOR && factor > 1 / UNIFORM_FACTOR);
       cached.uniform = uniform;
     }
@@ -199,14 +199,14 @@ public final class SstCatalog {
   }
 
   /**
-   * Returns the file's newest timestamp, or null until a scan has {@linkplain #setNewest recorded}
+   * Returns the file's newest timestamp, or null until a scan has {@linkplain #setNewestTimestamp recorded}
    * it.
    */
-  public @Nullable Newest newest(String name) {
+  public @Nullable NewestTimestamp newestTimestamp(String name) {
     return cached(name).newest;
   }
 
-  public void setNewest(String name, Newest newest) {
+  public void setNewestTimestamp(String name, NewestTimestamp newest) {
     cached(name).newest = newest;
   }
 
@@ -245,7 +245,7 @@ public final class SstCatalog {
     try (Options options = readerOptions.get();
         SstFileReader reader = new SstFileReader(options)) {
       reader.open(directory.resolve(name).toString());
-      return read.from(reader);
+      return read.apply(reader);
     } catch (RocksDBException | IOException e) {
       // Usually a compaction has just deleted the file. Any other cause will also fail ordinary
       // reads, which report it.

@@ -10,7 +10,7 @@ public record SstSummary(long fileBytes, long rawBytes, long puts, long tombston
   static final SstSummary EMPTY = new SstSummary(0, 0, 0, 0);
 
   /** Uncompressed bytes per byte on disk. */
-  double compression() {
+  double compressionRatio() {
     return rawBytes / (double) Math.max(1, fileBytes);
   }
 }

@@ -70,7 +70,7 @@ public final class BackgroundErrors {
   private static final MethodHandle FREE = Symbols.function("free", ONE_POINTER);
 
   /** A harmless C function, used as the no-op callback for all other events. */
-  private static final long IGNORE =
+  private static final long NO_OP =
       Linker.nativeLinker().defaultLookup().findOrThrow("labs").address();
 
   private static final long ON_ERROR = upcall();
@@ -89,7 +89,7 @@ public final class BackgroundErrors {
    * touches no others.
    */
   private static void add(DBOptions options, long function, int... callbacks) {
-    Long[] arguments = Collections.nCopies(LISTENER_ARGUMENTS, IGNORE).toArray(Long[]::new);
+    Long[] arguments = Collections.nCopies(LISTENER_ARGUMENTS, NO_OP).toArray(Long[]::new);
     arguments[0] = NativeCompactionFilters.JVM;
     for (int callback : callbacks) {
       arguments[callback] = function;

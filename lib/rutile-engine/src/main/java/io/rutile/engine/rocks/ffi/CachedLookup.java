@@ -37,13 +37,13 @@ public final class CachedLookup {
       ThreadLocal.withInitial(OffHeapBuffer::new);
 
   /** Longer keys are not looked up here, because the thread-local buffer never shrinks. */
-  private static final int KEY_BYTES_MAX = 16 << 10;
+  private static final int MAX_KEY_BYTES = 16 << 10;
 
   // Offsets in the buffer, after the database's handle.
-  private static final int FAMILY = Long.BYTES;
-  private static final int ERROR = 2 * Long.BYTES;
-  private static final int LENGTH = 3 * Long.BYTES;
-  private static final int KEY = 4 * Long.BYTES;
+  private static final int CF_OFFSET = Long.BYTES;
+  private static final int ERROR_OFFSET = 2 * Long.BYTES;
+  private static final int LENGTH_OFFSET = 3 * Long.BYTES;
+  private static final int KEY_OFFSET = 4 * Long.BYTES;
 
   private CachedLookup() {}
 
@@ -52,24 +52,24 @@ public final class CachedLookup {
    * thread pool then reports the error with its proper kind.
    */
   public static byte @Nullable [] get(
-      RocksDB database, ColumnFamilyHandle family, ReadOptions options, byte[] key) {
-    if (key.length > KEY_BYTES_MAX) {
+      RocksDB database, ColumnFamilyHandle cfHandle, ReadOptions options, byte[] key) {
+    if (key.length > MAX_KEY_BYTES) {
       throw CacheOnlyReads.abandon();
     }
-    long at = ARGUMENTS.get().reserve(KEY + key.length);
-    OffHeap.putLong(at, database.getNativeHandle());
-    OffHeap.putLong(at + FAMILY, family.getNativeHandle());
-    OffHeap.putLong(at + ERROR, 0);
-    OffHeap.copyFrom(key, at + KEY);
+    long arguments = ARGUMENTS.get().reserve(KEY_OFFSET + key.length);
+    OffHeap.putLong(arguments, database.getNativeHandle());
+    OffHeap.putLong(arguments + CF_OFFSET, cfHandle.getNativeHandle());
+    OffHeap.putLong(arguments + ERROR_OFFSET, 0);
+    OffHeap.copyFrom(key, arguments + KEY_OFFSET);
     try {
       long readOptions = options.getNativeHandle();
       long pinned =
           (long)
               GET.invokeExact(
-                  at, readOptions, at + FAMILY, at + KEY, (long) key.length, at + ERROR);
-      long error = OffHeap.getLong(at + ERROR);
+                  arguments, readOptions, arguments + CF_OFFSET, arguments + KEY_OFFSET, (long) key.length, arguments + ERROR_OFFSET);
+      long error = OffHeap.getLong(arguments + ERROR_OFFSET);
       if (error == 0) {
-        return pinned == 0 ? null : copyAndUnpin(pinned, at + LENGTH);
+        return pinned == 0 ? null : copyAndUnpin(pinned, arguments + LENGTH_OFFSET);
       }
       FREE.invokeExact(error);
     } catch (Throwable e) {

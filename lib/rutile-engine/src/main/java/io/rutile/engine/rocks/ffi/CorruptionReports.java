@@ -20,12 +20,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class CorruptionReports {
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionReports.class);
-  private static final long LOG_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Clock CLOCK = Clock.system();
-  private static final AtomicLong LAST_LOGGED = new AtomicLong(CLOCK.monotonicNanos() - LOG_NANOS);
+  private static final AtomicLong LAST_LOGGED = new AtomicLong(CLOCK.monotonicNanos() - LOG_INTERVAL_NANOS);
 
   private static final Pattern DATA_FILE = Pattern.compile("/(\\d{6,}\\.(sst|blob))\\b");
-  private static final Pattern LOST =
+  private static final Pattern LOST_DATA =
       Pattern.compile(
           "(While open a file for random read|While pread|while stat a file).*"
               + "(No such file or directory|Input/output error)");
@@ -41,17 +41,17 @@ public final class CorruptionReports {
 
   private CorruptionReports() {}
 
-  public static void add(Listener listener) {
+  public static void addListener(Listener listener) {
     LISTENERS.add(listener);
   }
 
-  public static void remove(Listener listener) {
+  public static void removeListener(Listener listener) {
     LISTENERS.remove(listener);
   }
 
   /** Whether an I/O error says that a data file is missing or has a bad sector. */
   public static boolean isLostData(String message) {
-    return LOST.matcher(message).find() && DATA_FILE.matcher(message).find();
+    return LOST_DATA.matcher(message).find() && DATA_FILE.matcher(message).find();
   }
 
   /** The name of the SST or blob file that a RocksDB error mentions, or null. */
@@ -63,7 +63,7 @@ public final class CorruptionReports {
   static void report(EngineException corruption) {
     long now = CLOCK.monotonicNanos();
     long last = LAST_LOGGED.get();
-    if (now - last >= LOG_NANOS && LAST_LOGGED.compareAndSet(last, now)) {
+    if (now - last >= LOG_INTERVAL_NANOS && LAST_LOGGED.compareAndSet(last, now)) {
       LOG.error("data corruption detected", corruption);
     }
     Matcher file = DATA_FILE.matcher(String.valueOf(corruption.getMessage()));
@@ -82,9 +82,9 @@ public final class CorruptionReports {
       return false;
     }
     Matcher file = DATA_FILE.matcher(message);
-    boolean named = file.find();
-    boolean blob = named ? file.group(2).equals("blob") : mentionsBlob(message);
-    if (!named && !blob) {
+    boolean namesFile = file.find();
+    boolean blob = namesFile ? file.group(2).equals("blob") : mentionsBlob(message);
+    if (!namesFile && !blob) {
       return false;
     }
     report(new EngineException(EngineException.Kind.CORRUPTION, "compaction failed: " + message));

@@ -70,7 +70,7 @@ public final class EncryptedEnvironment {
       "_ZN7rocksdb15NewEncryptedEnvEPNS_3EnvERKSt10shared_ptrINS_18EncryptionProviderEE";
 
   /** A vtable starts with two words that are not functions; objects point just past them. */
-  private static final long TABLE_START = 2 * Long.BYTES;
+  private static final long VTABLE_HEADER_BYTES = 2 * Long.BYTES;
 
   private static final byte OK = 0;
   private static final byte CORRUPTION = 2;
@@ -83,21 +83,21 @@ public final class EncryptedEnvironment {
   private static final MemorySegment MEMORY = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   private static final MethodHandle SET_ENVIRONMENT =
-      call(Symbols.find("rocksdb_options_set_env"), null, 2);
+      downcall(Symbols.find("rocksdb_options_set_env"), null, 2);
 
   private final Platform platform;
   private final FileKeys keys;
   private final Map<Long, FileCipher> streams = new ConcurrentHashMap<>();
-  private final MethodHandle allocate = call(libc("malloc"), JAVA_LONG, 1);
-  private final MethodHandle free = call(libc("free"), null, 1);
-  private final long streamTable;
+  private final MethodHandle allocate = downcall(libc("malloc"), JAVA_LONG, 1);
+  private final MethodHandle free = downcall(libc("free"), null, 1);
+  private final long streamVtable;
   private final long environment;
 
   private EncryptedEnvironment(Platform platform, FileKeys keys) {
     this.platform = platform;
     this.keys = keys;
-    this.streamTable =
-        table(
+    this.streamVtable =
+        copyVtable(
             STREAM,
             STREAM_FUNCTIONS,
             Map.of(
@@ -133,13 +133,13 @@ public final class EncryptedEnvironment {
   public static Options options(@Nullable EncryptedEnvironment environment) {
     Options options = new Options();
     if (environment != null) {
-      environment.useFor(options);
+      environment.applyTo(options);
     }
     return options;
   }
 
   /** Makes databases, SST writers and SST readers with these options use encrypted files. */
-  public void useFor(RocksObject options) {
+  public void applyTo(RocksObject options) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment wrapped = arena.allocate(2L * Long.BYTES);
       wrapped.set(JAVA_LONG, 0, environment);
@@ -154,13 +154,13 @@ public final class EncryptedEnvironment {
     MemorySegment noCipher = Arena.global().allocate(JAVA_LONG, 2);
     MemorySegment provider =
         (MemorySegment)
-            call(Symbols.find(MAKE_PROVIDER), IndirectResults.PADDED, 1)
+            downcall(Symbols.find(MAKE_PROVIDER), IndirectResults.PADDED, 1)
                 .invokeExact((SegmentAllocator) Arena.global(), noCipher.address());
     long object = provider.get(JAVA_LONG, 0);
     MEMORY.set(
         JAVA_LONG,
         object,
-        table(
+        copyVtable(
             PROVIDER,
             PROVIDER_FUNCTIONS,
             Map.of(
@@ -169,9 +169,9 @@ public final class EncryptedEnvironment {
                 NEW_PREFIX, statusUpcall("begin", 5),
                 NEW_STREAM, statusUpcall("open", 6))));
     long defaults =
-        (long) call(Symbols.find("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
+        (long) downcall(Symbols.find("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
     return (long)
-        call(Symbols.find(MAKE_ENVIRONMENT), JAVA_LONG, 2)
+        downcall(Symbols.find(MAKE_ENVIRONMENT), JAVA_LONG, 2)
             .invokeExact(MEMORY.get(JAVA_LONG, defaults), provider.address());
   }
 
@@ -179,40 +179,40 @@ public final class EncryptedEnvironment {
 
   /** Replaces the provider's own checks, which would fail because it has no cipher. */
   private long accept(long status, long provider, long options) {
-    return guarded(status, 0, () -> {});
+    return runAndSetStatus(status, 0, () -> {});
   }
 
-  private long accept(long status, long provider, long database, long family) {
-    return guarded(status, 0, () -> {});
+  private long accept(long status, long provider, long database, long cfOptions) {
+    return runAndSetStatus(status, 0, () -> {});
   }
 
   /** Writes a new file's header. */
-  private long begin(long status, long provider, long name, long prefix, long length) {
-    return guarded(
+  private long begin(long status, long provider, long name, long header, long length) {
+    return runAndSetStatus(
         status,
         name,
         () -> {
-          byte[] bytes = keys.newPrefix();
+          byte[] bytes = keys.newHeader();
           if (bytes.length != length) {
             throw new IllegalStateException(
                 "unexpected encryption header length: " + length + " bytes");
           }
-          MemorySegment.copy(bytes, 0, MEMORY, JAVA_BYTE, prefix, bytes.length);
+          MemorySegment.copy(bytes, 0, MEMORY, JAVA_BYTE, header, bytes.length);
         });
   }
 
   /** Creates the cipher stream for a file with this header. */
-  private long open(long status, long provider, long name, long options, long prefix, long result) {
-    return guarded(
+  private long open(long status, long provider, long name, long options, long header, long result) {
+    return runAndSetStatus(
         status,
         name,
         () -> {
-          byte[] bytes = new byte[(int) MEMORY.get(JAVA_LONG, prefix + Long.BYTES)];
+          byte[] bytes = new byte[(int) MEMORY.get(JAVA_LONG, header + Long.BYTES)];
           MemorySegment.copy(
-              MEMORY, JAVA_BYTE, MEMORY.get(JAVA_LONG, prefix), bytes, 0, bytes.length);
+              MEMORY, JAVA_BYTE, MEMORY.get(JAVA_LONG, header), bytes, 0, bytes.length);
           FileCipher cipher = keys.cipher(bytes);
           long stream = allocate();
-          MEMORY.set(JAVA_LONG, stream, streamTable);
+          MEMORY.set(JAVA_LONG, stream, streamVtable);
           streams.put(stream, cipher);
           MEMORY.set(JAVA_LONG, result, stream);
         });
@@ -228,7 +228,7 @@ public final class EncryptedEnvironment {
 
   /** Encrypts or decrypts a range of a file in place. */
   private long apply(long status, long stream, long position, long data, long length) {
-    return guarded(
+    return runAndSetStatus(
         status,
         0,
         () -> {
@@ -252,7 +252,7 @@ public final class EncryptedEnvironment {
     }
   }
 
-  private static long guarded(long status, long name, Runnable work) {
+  private static long runAndSetStatus(long status, long name, Runnable work) {
     MEMORY.set(JAVA_LONG, status, 0);
     MEMORY.set(JAVA_LONG, status + Long.BYTES, 0);
     try {
@@ -260,14 +260,14 @@ public final class EncryptedEnvironment {
       MEMORY.set(JAVA_BYTE, status, OK);
     } catch (EngineException e) {
       LOG.atError()
-          .addKeyValue("path", text(name))
+          .addKeyValue("path", readStdString(name))
           .addKeyValue("err", e.getMessage())
           .log("failed to open encrypted file");
       MEMORY.set(
           JAVA_BYTE, status, e.kind() == EngineException.Kind.CORRUPTION ? CORRUPTION : IO_ERROR);
     } catch (Throwable e) {
       LOG.atError()
-          .addKeyValue("path", text(name))
+          .addKeyValue("path", readStdString(name))
           .setCause(e)
           .log("failed to encrypt or decrypt file");
       MEMORY.set(JAVA_BYTE, status, IO_ERROR);
@@ -276,7 +276,7 @@ public final class EncryptedEnvironment {
   }
 
   /** Reads the {@code std::string} at an address. */
-  private static String text(long string) {
+  private static String readStdString(long string) {
     if (string == 0) {
       return "unknown";
     }
@@ -286,22 +286,22 @@ public final class EncryptedEnvironment {
   }
 
   /** Copies a vtable, replacing some functions. Returns the pointer to store in objects. */
-  private static long table(String name, int functions, Map<String, Long> replaced) {
+  private static long copyVtable(String name, int functions, Map<String, Long> replacements) {
     long original = Symbols.find(name).address();
     MemorySegment copy = Arena.global().allocate((long) functions * Long.BYTES, Long.BYTES);
     MemorySegment.copy(MEMORY, original, copy, 0, copy.byteSize());
-    replaced.forEach((function, replacement) -> {
+    replacements.forEach((function, replacement) -> {
       long address = Symbols.find(function).address();
-      long at = TABLE_START;
-      while (copy.get(JAVA_LONG, at) != address) {
-        at += Long.BYTES;
-        if (at == copy.byteSize()) {
+      long offset = VTABLE_HEADER_BYTES;
+      while (copy.get(JAVA_LONG, offset) != address) {
+        offset += Long.BYTES;
+        if (offset == copy.byteSize()) {
           throw new IllegalStateException("the RocksDB library has no " + function + " in " + name);
         }
       }
-      copy.set(JAVA_LONG, at, replacement);
+      copy.set(JAVA_LONG, offset, replacement);
     });
-    return copy.address() + TABLE_START;
+    return copy.address() + VTABLE_HEADER_BYTES;
   }
 
   private static MemorySegment libc(String name) {
@@ -309,7 +309,7 @@ public final class EncryptedEnvironment {
   }
 
   /** Passes pointers and sizes as longs, to avoid allocating a segment per call. */
-  private static MethodHandle call(
+  private static MethodHandle downcall(
       MemorySegment function, @Nullable MemoryLayout result, int arguments) {
     return Linker.nativeLinker().downcallHandle(function, descriptor(result, arguments));
   }

@@ -33,24 +33,24 @@ import org.rocksdb.ThreadType;
  */
 @SuppressWarnings("restricted") // This class exists to call C.
 public final class ExitHandler {
-  private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static boolean embedded;
-  private static boolean attached;
-  private static int engines;
+  private static boolean threadsAttached;
+  private static int openEngines;
 
   private ExitHandler() {}
 
   /** Declares that the engine is embedded in an application. Call before the library is loaded. */
-  public static synchronized void leaveToHost() {
+  public static synchronized void markEmbedded() {
     embedded = true;
   }
 
   /** Counts an engine as open until the result is closed. */
   public static synchronized AutoCloseable trackEngine(boolean encrypted) {
-    engines++;
-    attached |= encrypted;
+    openEngines++;
+    threadsAttached |= encrypted;
     return ExitHandler::onEngineClosed;
   }
 
@@ -59,17 +59,17 @@ public final class ExitHandler {
    * share the pools, so the pools are refilled with new threads.
    */
   private static synchronized void onEngineClosed() {
-    if (--engines > 0 || !embedded || !attached) {
+    if (--openEngines > 0 || !embedded || !threadsAttached) {
       return;
     }
-    attached = false;
+    threadsAttached = false;
     Map<Priority, Integer> sizes = new EnumMap<>(Priority.class);
     for (Priority pool : List.of(Priority.BOTTOM, Priority.LOW, Priority.HIGH)) {
       sizes.put(pool, Env.getDefault().getBackgroundThreads(pool));
       Env.getDefault().setBackgroundThreads(0, pool);
     }
     long start = Clock.system().monotonicNanos();
-    while (hasPoolThreads() && Clock.system().monotonicNanos() - start < STOP_NANOS) {
+    while (hasPoolThreads() && Clock.system().monotonicNanos() - start < STOP_TIMEOUT_NANOS) {
       LockSupport.parkNanos(POLL_NANOS);
     }
     sizes.forEach((pool, size) -> Env.getDefault().incBackgroundThreadsIfNeeded(size, pool));
@@ -98,7 +98,7 @@ public final class ExitHandler {
    * application's own shutdown hooks may be using them.
    */
   private static synchronized void onShutdown() {
-    if (engines > 0) {
+    if (openEngines > 0) {
       register();
     }
   }
@@ -112,13 +112,13 @@ public final class ExitHandler {
     }
     Env.getDefault().getBackgroundThreads(Priority.LOW); // makes RocksDB register its handler
     try {
-      int failed =
+      int status =
           (int)
               linker
                   .downcallHandle(onExit, FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS))
                   .invokeExact(libc.findOrThrow("_exit"), MemorySegment.NULL);
-      if (failed != 0) {
-        throw new IllegalStateException("on_exit returned " + failed);
+      if (status != 0) {
+        throw new IllegalStateException("on_exit returned " + status);
       }
     } catch (Throwable e) {
       throw Symbols.failure(e);

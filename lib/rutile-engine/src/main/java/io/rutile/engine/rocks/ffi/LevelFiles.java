@@ -63,7 +63,7 @@ public final class LevelFiles {
   private static final MethodHandle NEW_LARGEST =
       function("sst_file_metadata_get_largestkey", ELEMENT);
 
-  private static final int NAME_MAX = 64;
+  private static final int MAX_NAME_LENGTH = 64;
   private static final int ALL_LEVELS = -1;
 
   /** A file's name, without directory, and its first and last key. */
@@ -151,22 +151,22 @@ public final class LevelFiles {
    * Lists the levels with files that overlap [lower, upper), newest first.
    *
    * @param database the database's native handle
-   * @param family the CF's native handle
+   * @param cfHandle the CF's native handle
    * @param upper the exclusive upper bound; empty for none
    */
-  public static List<LevelFiles> in(long database, long family, byte[] lower, byte[] upper) {
-    return in(database, family, ALL_LEVELS, lower, upper);
+  public static List<LevelFiles> list(long database, long cfHandle, byte[] lower, byte[] upper) {
+    return list(database, cfHandle, ALL_LEVELS, lower, upper);
   }
 
-  /** Like {@link #in(long, long, byte[], byte[])}, for one level. */
-  public static List<LevelFiles> in(
-      long database, long family, int onlyLevel, byte[] lower, byte[] upper) {
+  /** Like {@link #list(long, long, byte[], byte[])}, for one level. */
+  public static List<LevelFiles> list(
+      long database, long cfHandle, int onlyLevel, byte[] lower, byte[] upper) {
     try (OffHeapBuffer start = new OffHeapBuffer();
         OffHeapBuffer end = new OffHeapBuffer();
         OffHeapBuffer handles = new OffHeapBuffer()) {
       // The C API's database and CF types are structs that hold these handles.
       OffHeap.putLong(handles.address(), database);
-      OffHeap.putLong(handles.address() + 2 * Long.BYTES, family);
+      OffHeap.putLong(handles.address() + 2 * Long.BYTES, cfHandle);
       long options = (long) NEW_OPTIONS.invokeExact();
       SET_LEVEL.invokeExact(options, onlyLevel);
       SET_START.invokeExact(options, start.set(lower), (long) lower.length);
@@ -199,7 +199,7 @@ public final class LevelFiles {
     for (long i = 0; i < count; i++) {
       long file = (long) NEW_FILE.invokeExact(level, i);
       long name = (long) NEW_NAME.invokeExact(file);
-      names.add(text(name));
+      names.add(readCString(name));
       FREE.invokeExact(name);
       smallest.add(
           copyAndFree((long) NEW_SMALLEST.invokeExact(file, lengthAddress), lengthAddress));
@@ -215,9 +215,9 @@ public final class LevelFiles {
     return bytes;
   }
 
-  private static String text(long address) {
+  private static String readCString(long address) {
     int length = 0;
-    while (length < NAME_MAX && OffHeap.getByte(address + length) != 0) {
+    while (length < MAX_NAME_LENGTH && OffHeap.getByte(address + length) != 0) {
       length++;
     }
     return new String(OffHeap.toArray(address, length), StandardCharsets.US_ASCII);

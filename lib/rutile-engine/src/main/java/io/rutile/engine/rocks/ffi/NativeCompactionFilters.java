@@ -79,7 +79,7 @@ public final class NativeCompactionFilters {
   static final long DETACH_THREAD = detachFunction();
   private static final long NAME = Arena.global().allocateFrom("rutile").address();
   private static final long NAME_OF = upcall("nameOf", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG));
-  private static final long FACTORY_GONE =
+  private static final long DESTROY_FACTORY =
       upcall("destroyFactory", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final long BEGIN =
       upcall("begin", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG));
@@ -97,16 +97,16 @@ public final class NativeCompactionFilters {
    * these, since the C API has no type for them.
    */
   public static void install(Options options, CompactionFilter filter) {
-    int index = put(filter);
+    int index = register(filter);
     try {
-      long factory = (long) CREATE_FACTORY.invokeExact((long) index, FACTORY_GONE, BEGIN, NAME_OF);
+      long factory = (long) CREATE_FACTORY.invokeExact((long) index, DESTROY_FACTORY, BEGIN, NAME_OF);
       SET_FACTORY.invokeExact(options.getNativeHandle(), factory);
     } catch (Throwable e) {
       throw new IllegalStateException("failed to install the compaction filter", e);
     }
   }
 
-  private static int put(CompactionFilter filter) {
+  private static int register(CompactionFilter filter) {
     for (int index = 0; index < MAX_FACTORIES; index++) {
       if (FACTORIES.compareAndSet(index, null, filter)) {
         return index;
@@ -132,8 +132,8 @@ public final class NativeCompactionFilters {
       CompactionFilter.Run run = filter == null ? null : filter.begin();
       CURRENT.set(run);
       if (run != null) {
-        Thread compacting = Thread.currentThread();
-        Thread.ofVirtual().name("compaction-end").start(() -> awaitEnd(compacting, run));
+        Thread compactionThread = Thread.currentThread();
+        Thread.ofVirtual().name("compaction-end").start(() -> awaitEnd(compactionThread, run));
       }
     } catch (Throwable e) {
       LOG.error("failed to start GC compaction filter; all versions kept", e);
@@ -151,9 +151,9 @@ public final class NativeCompactionFilters {
   }
 
   /** The compaction thread stays a live Java thread until its filter is destroyed. */
-  private static void awaitEnd(Thread compacting, CompactionFilter.Run run) {
+  private static void awaitEnd(Thread compactionThread, CompactionFilter.Run run) {
     try {
-      compacting.join();
+      compactionThread.join();
       run.end();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -177,7 +177,7 @@ public final class NativeCompactionFilters {
       if (run == null || !run.needsValue(copy(key, keyLength))) {
         return KEEP;
       }
-      return run.drops(copy(value, valueLength)) ? DROP : KEEP;
+      return run.shouldDrop(copy(value, valueLength)) ? DROP : KEEP;
     } catch (Throwable e) {
       LOG.debug("GC compaction filter failed on a record; record kept", e);
       return KEEP;
@@ -212,7 +212,7 @@ public final class NativeCompactionFilters {
   private static long runningJvm() {
     Path library =
         Path.of(System.getProperty("java.home"), "lib", "server", System.mapLibraryName("jvm"));
-    MethodHandle created =
+    MethodHandle getCreatedVms =
         Linker.nativeLinker()
             .downcallHandle(
                 SymbolLookup.libraryLookup(library, Arena.global())
@@ -221,9 +221,9 @@ public final class NativeCompactionFilters {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment jvm = arena.allocate(ADDRESS);
       MemorySegment count = arena.allocate(JAVA_INT);
-      int failure = (int) created.invokeExact(jvm, 1, count);
-      if (failure != 0 || count.get(JAVA_INT, 0) != 1) {
-        throw new IllegalStateException("failed to get the JVM's JNI handle: " + failure);
+      int status = (int) getCreatedVms.invokeExact(jvm, 1, count);
+      if (status != 0 || count.get(JAVA_INT, 0) != 1) {
+        throw new IllegalStateException("failed to get the JVM's JNI handle: " + status);
       }
       return jvm.get(ADDRESS, 0).address();
     } catch (RuntimeException e) {

@@ -14,15 +14,15 @@ public final class RocksErrors {
   /**
    * Returns the exception to throw.
    *
-   * @param what the directory, file or operation, as the prefix of the message
+   * @param context the directory, file or operation, as the prefix of the message
    */
-  public static EngineException translate(String what, RocksDBException e) {
+  public static EngineException translate(String context, RocksDBException e) {
     EngineException.Kind kind = kindOf(e);
     String cause =
         kind == EngineException.Kind.LOCKED
             ? "another store or tool is using this directory; stop it, or use another data directory"
             : e.getMessage();
-    String message = what + ": " + cause;
+    String message = context + ": " + cause;
     EngineException translated =
         new EngineException(kind, message, e, CorruptionReports.dataFileIn(message));
     if (translated.kind() == EngineException.Kind.CORRUPTION) {

@@ -38,9 +38,9 @@ public final class RocksLibrary {
     if (loaded) {
       return;
     }
-    String chosen = System.getenv(DIRECTORY_VARIABLE);
-    if (chosen != null) {
-      loadFrom(chosen, DIRECTORY_VARIABLE);
+    String configuredDirectory = System.getenv(DIRECTORY_VARIABLE);
+    if (configuredDirectory != null) {
+      loadFrom(configuredDirectory, DIRECTORY_VARIABLE);
     } else if (!loadInstalled()) {
       Path directory = TempDirectory.createExecutable("rutile-rocksdb");
       try {

@@ -62,10 +62,10 @@ public final class RowPrefix {
           "20008052c0035fd6", // mov w0, 1; ret
           "c0035fd6"); // ret
 
-  private static final long TRANSFORM_AT = 0;
-  private static final long IN_DOMAIN_AT = 32;
-  private static final long NAME_FUNCTION_AT = 64;
-  private static final long NAME_AT = 96;
+  private static final long TRANSFORM_OFFSET = 0;
+  private static final long IN_DOMAIN_OFFSET = 32;
+  private static final long NAME_FUNCTION_OFFSET = 64;
+  private static final long NAME_OFFSET = 96;
 
   private static final @Nullable MemorySegment PAGE = load();
 
@@ -91,11 +91,11 @@ public final class RowPrefix {
         Symbols.function(
             "options_set_prefix_extractor", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
     try {
-      long name = page + NAME_FUNCTION_AT;
+      long name = page + NAME_FUNCTION_OFFSET;
       long extractor =
           (long)
               create.invokeExact(
-                  page + NAME_AT, name, page + TRANSFORM_AT, page + IN_DOMAIN_AT, name);
+                  page + NAME_OFFSET, name, page + TRANSFORM_OFFSET, page + IN_DOMAIN_OFFSET, name);
       set.invokeExact(options.getNativeHandle(), extractor);
     } catch (Throwable e) {
       throw Symbols.failure(e);
@@ -125,12 +125,12 @@ public final class RowPrefix {
           case LINUX_X86_64 -> X86_64;
           case LINUX_AARCH64 -> AARCH64;
         };
-    byte[] bytes = new byte[(int) NAME_AT + NAME.length() + 1];
+    byte[] bytes = new byte[(int) NAME_OFFSET + NAME.length() + 1];
     MemorySegment page = MemorySegment.ofArray(bytes);
-    put(page, TRANSFORM_AT, code.transform());
-    put(page, IN_DOMAIN_AT, code.inDomain());
-    put(page, NAME_FUNCTION_AT, code.name());
-    page.setString(NAME_AT, NAME);
+    put(page, TRANSFORM_OFFSET, code.transform());
+    put(page, IN_DOMAIN_OFFSET, code.inDomain());
+    put(page, NAME_FUNCTION_OFFSET, code.name());
+    page.setString(NAME_OFFSET, NAME);
     return bytes;
   }
 
@@ -143,11 +143,11 @@ public final class RowPrefix {
     MethodHandle transform =
         Linker.nativeLinker()
             .downcallHandle(
-                page.asSlice(TRANSFORM_AT),
+                page.asSlice(TRANSFORM_OFFSET),
                 FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment length = arena.allocate(JAVA_LONG);
-      long key = page.address() + NAME_AT;
+      long key = page.address() + NAME_OFFSET;
       long prefix = (long) transform.invokeExact(0L, key, keyLength, length.address());
       return prefix == key ? length.get(JAVA_LONG, 0) : -1;
     }

@@ -44,7 +44,7 @@ import org.rocksdb.Snapshot;
  */
 public final class BlockReader implements AutoCloseable {
   private static final int FORMAT_VERSION = 5;
-  private static final int RUNS_MAX = Threshold.of(8);
+  private static final int MAX_RUNS = Threshold.of(8);
 
   /** Starting a scan costs about as much as this many steps of the iterator. */
   private static final int SHORT_SCAN_ENTRIES = Threshold.of(128);
@@ -55,15 +55,15 @@ public final class BlockReader implements AutoCloseable {
   /**
    * The database to read.
    *
-   * @param families the CFs that may be read directly; scans of the others always use RocksDB's
+   * @param cfs the CFs that may be read directly; scans of the others always use RocksDB's
    *     iterator
    * @param fileOptions creates options with the database's environment, which the reader frees
    */
-  public record Source(
+  public record Dependencies(
       Path directory,
       RocksDB database,
       SstCatalog catalog,
-      Map<Cf, ColumnFamilyHandle> families,
+      Map<Cf, ColumnFamilyHandle> cfs,
       Cache blockCache,
       Supplier<Options> fileOptions,
       DataFiles files) {}
@@ -71,10 +71,10 @@ public final class BlockReader implements AutoCloseable {
   /** A snapshot and the gate that prevents its release while it is in use. */
   public record GuardedSnapshot(Snapshot snapshot, UseGate gate) {}
 
-  private record Family(ColumnFamilyHandle handle, RangeTombstones tombstones) {}
+  private record CfState(ColumnFamilyHandle handle, RangeTombstones tombstones) {}
 
   private final RocksDB database;
-  private final Map<Cf, Family> families = new EnumMap<>(Cf.class);
+  private final Map<Cf, CfState> cfs = new EnumMap<>(Cf.class);
   private final SstCatalog catalog;
   private final SstFileCache files;
   private final FileTimestamps timestamps;
@@ -85,30 +85,30 @@ public final class BlockReader implements AutoCloseable {
    * Creates a reader, initially disabled. It must be created before the first write to the opened
    * database.
    */
-  public BlockReader(Source source) {
-    this(source, SelfCheck::result);
+  public BlockReader(Dependencies dependencies) {
+    this(dependencies, SelfCheck::result);
   }
 
-  BlockReader(Source source, Supplier<CompletableFuture<Boolean>> selfCheck) {
-    this.database = source.database();
+  BlockReader(Dependencies dependencies, Supplier<CompletableFuture<Boolean>> selfCheck) {
+    this.database = dependencies.database();
     this.selfCheck = selfCheck;
-    this.catalog = source.catalog();
-    source
-        .families()
+    this.catalog = dependencies.catalog();
+    dependencies
+        .cfs()
         .forEach((cf, handle) ->
-            families.put(cf, new Family(handle, new RangeTombstones(cf, database, handle))));
-    this.files = new SstFileCache(source);
+            cfs.put(cf, new CfState(handle, new RangeTombstones(cf, database, handle))));
+    this.files = new SstFileCache(dependencies);
     this.timestamps = new FileTimestamps(catalog, files);
   }
 
   /**
    * Explicitly sets the options that the reader depends on, in case RocksDB changes their defaults.
    */
-  public static void pinOptions(ColumnFamilyOptions family, BlockBasedTableConfig table) {
+  public static void pinOptions(ColumnFamilyOptions cfOptions, BlockBasedTableConfig table) {
     table.setFormatVersion(FORMAT_VERSION);
     table.setSeparateKeyValueInDataBlock(false);
     // Otherwise RocksDB's own reads would insert range tombstones into the memtable.
-    family.setMinTombstonesForRangeConversion(0);
+    cfOptions.setMinTombstonesForRangeConversion(0);
   }
 
   /** Turns the reader on or off for scans that start from now on. */
@@ -134,24 +134,24 @@ public final class BlockReader implements AutoCloseable {
    */
   public InPlaceCursor cursor(
       GuardedIterator iterator,
-      GuardedSnapshot at,
+      GuardedSnapshot guarded,
       Cf cf,
       byte[] lower,
       byte[] upper,
       ReadOptions readOptions) {
-    if (!families.containsKey(cf)) {
+    if (!cfs.containsKey(cf)) {
       return iteratorOnly(iterator);
     }
     NativeCursor.BlockScans blocks =
-        (from, skippedMax) -> {
-          int slot = at.gate.tryEnter();
+        (from, maxSkipped) -> {
+          int slot = guarded.gate.tryEnter();
           if (slot < 0) {
             return null;
           }
           try {
-            return scan(cf, from, upper, readOptions, at.snapshot, skippedMax);
+            return scan(cf, from, upper, readOptions, guarded.snapshot, maxSkipped);
           } finally {
-            at.gate.exit(slot);
+            guarded.gate.exit(slot);
           }
         };
     return new NativeCursor(
@@ -164,7 +164,7 @@ public final class BlockReader implements AutoCloseable {
    */
   public void writeRangeDeletions(EncodedBatch batch, Runnable write) {
     List<RangeTombstones.Tombstone> recorded = new ArrayList<>();
-    families.values().forEach(family -> recorded.addAll(family.tombstones.record(batch)));
+    cfs.values().forEach(state -> recorded.addAll(state.tombstones.record(batch)));
     try {
       write.run();
     } finally {
@@ -182,7 +182,7 @@ public final class BlockReader implements AutoCloseable {
    * holds the snapshot.
    *
    * @param upper the exclusive upper bound; empty for none
-   * @param skippedMax the maximum number of consecutive hidden entries to skip before falling back
+   * @param maxSkipped the maximum number of consecutive hidden entries to skip before falling back
    *     to RocksDB's iterator
    */
   @Nullable MergingIterator scan(
@@ -191,34 +191,34 @@ public final class BlockReader implements AutoCloseable {
       byte[] upper,
       ReadOptions readOptions,
       Snapshot snapshot,
-      int skippedMax) {
-    Family family = families.get(cf);
-    if (family == null || !usable.join() || family.tombstones.mayCover(lower, upper)) {
+      int maxSkipped) {
+    CfState state = cfs.get(cf);
+    if (state == null || !usable.join() || state.tombstones.mayCover(lower, upper)) {
       return null;
     }
     List<SortedRun> runs = new ArrayList<>();
     List<AutoCloseable> resources = new ArrayList<>();
     try {
       MemtableIterator memtables =
-          memtables(family.handle, lower, upper, snapshot, skippedMax, resources);
+          memtables(state.handle, lower, upper, snapshot, maxSkipped, resources);
       runs.add(memtables);
       memtables.seekToFirst();
-      org.rocksdb.ReadOptions reads =
+      org.rocksdb.ReadOptions rocksReadOptions =
           new org.rocksdb.ReadOptions().setFillCache(readOptions.fillCache());
-      resources.add(reads);
-      reads.setMaxSkippableInternalKeys(skippedMax);
+      resources.add(rocksReadOptions);
+      rocksReadOptions.setMaxSkippableInternalKeys(maxSkipped);
       long sequence = snapshot.getSequenceNumber();
-      for (LevelFiles level : catalog.levels(family.handle, lower, upper)) {
+      for (LevelFiles level : catalog.levels(state.handle, lower, upper)) {
         for (List<String> overlapping : level.runs(lower, upper)) {
           List<String> names = timestamps.newerThan(readOptions.afterTs(), overlapping);
           if (names.isEmpty()) {
             continue;
           }
-          if (runs.size() > RUNS_MAX) {
+          if (runs.size() > MAX_RUNS) {
             throw new FallbackException("too many SST files to merge");
           }
           SstBlockIterator run =
-              new SstBlockIterator(files, names, level.isUnordered(), reads, sequence);
+              new SstBlockIterator(files, names, level.isUnordered(), rocksReadOptions, sequence);
           runs.add(run);
           run.seek(lower);
         }
@@ -235,25 +235,25 @@ public final class BlockReader implements AutoCloseable {
   }
 
   private MemtableIterator memtables(
-      ColumnFamilyHandle family,
+      ColumnFamilyHandle cfHandle,
       byte[] lower,
       byte[] upper,
       Snapshot snapshot,
-      int skippedMax,
+      int maxSkipped,
       List<AutoCloseable> resources) {
-    org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
-    resources.add(reads);
-    reads.setReadTier(ReadTier.MEMTABLE_TIER).setTotalOrderSeek(true).setSnapshot(snapshot);
-    reads.setMaxSkippableInternalKeys(skippedMax);
+    org.rocksdb.ReadOptions rocksReadOptions = new org.rocksdb.ReadOptions();
+    resources.add(rocksReadOptions);
+    rocksReadOptions.setReadTier(ReadTier.MEMTABLE_TIER).setTotalOrderSeek(true).setSnapshot(snapshot);
+    rocksReadOptions.setMaxSkippableInternalKeys(maxSkipped);
     Slice from = new Slice(lower);
     resources.add(from);
-    reads.setIterateLowerBound(from);
+    rocksReadOptions.setIterateLowerBound(from);
     if (upper.length > 0) {
       Slice to = new Slice(upper);
       resources.add(to);
-      reads.setIterateUpperBound(to);
+      rocksReadOptions.setIterateUpperBound(to);
     }
-    return new MemtableIterator(database.newIterator(family, reads));
+    return new MemtableIterator(database.newIterator(cfHandle, rocksReadOptions));
   }
 
   /** Closes files that the database has deleted, so that their disk space is freed. */

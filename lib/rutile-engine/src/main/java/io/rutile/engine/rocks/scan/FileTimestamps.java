@@ -5,7 +5,7 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.engine.rocks.catalog.SstCatalog;
-import io.rutile.engine.rocks.catalog.SstCatalog.Newest;
+import io.rutile.engine.rocks.catalog.SstCatalog.NewestTimestamp;
 import java.util.List;
 import org.rocksdb.ReadOptions;
 
@@ -18,7 +18,7 @@ import org.rocksdb.ReadOptions;
  * <p>Thread-safe.
  */
 final class FileTimestamps {
-  private static final Newest UNKNOWN = new Newest(TimeStamp.MAX, true);
+  private static final NewestTimestamp UNKNOWN = new NewestTimestamp(TimeStamp.MAX, true);
 
   private final SstCatalog catalog;
   private final SstFileCache files;
@@ -34,37 +34,37 @@ final class FileTimestamps {
   }
 
   private boolean isNewer(String name, long afterTs) {
-    Newest newest = catalog.newest(name);
+    NewestTimestamp newest = catalog.newestTimestamp(name);
     if (newest == null || !(newest.complete() || newest.isAfter(afterTs))) {
       newest = read(name, afterTs);
       if (newest.equals(UNKNOWN) && files.isIngesting()) {
         return true; // The file may be readable after the ingest.
       }
-      catalog.setNewest(name, newest);
+      catalog.setNewestTimestamp(name, newest);
     }
     return newest.isAfter(afterTs);
   }
 
-  private Newest read(String name, long afterTs) {
-    try (ReadOptions reads = new ReadOptions().setFillCache(false);
+  private NewestTimestamp read(String name, long afterTs) {
+    try (ReadOptions readOptions = new ReadOptions().setFillCache(false);
         SstBlockIterator keys =
-            new SstBlockIterator(files, List.of(name), false, reads, Long.MAX_VALUE)) {
+            new SstBlockIterator(files, List.of(name), false, readOptions, Long.MAX_VALUE)) {
       long newest = 0;
       for (keys.seek(Bytes.EMPTY); keys.valid; keys.next()) {
         long timestamp = timestamp(keys);
         if (Long.compareUnsigned(timestamp, afterTs) > 0) {
-          return new Newest(timestamp, false);
+          return new NewestTimestamp(timestamp, false);
         }
         newest = Long.compareUnsigned(timestamp, newest) > 0 ? timestamp : newest;
       }
-      return new Newest(newest, true);
+      return new NewestTimestamp(newest, true);
     } catch (FallbackException e) {
       return UNKNOWN;
     }
   }
 
-  private static long timestamp(SortedRun at) {
-    int offset = at.keyLength - KeyCodec.TIMESTAMP_LENGTH;
-    return offset < 0 ? TimeStamp.MAX : ~OffHeap.getBigEndianLong(at.keyAddress + offset);
+  private static long timestamp(SortedRun run) {
+    int offset = run.keyLength - KeyCodec.TIMESTAMP_LENGTH;
+    return offset < 0 ? TimeStamp.MAX : ~OffHeap.getBigEndianLong(run.keyAddress + offset);
   }
 }

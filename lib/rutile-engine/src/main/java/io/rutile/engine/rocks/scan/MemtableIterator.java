@@ -13,8 +13,8 @@ import org.rocksdb.RocksIterator;
  */
 final class MemtableIterator extends SortedRun {
   private final RocksIterator iterator;
-  private final OffHeapBuffer calls = new OffHeapBuffer();
-  private final long iteratorAddress = calls.address();
+  private final OffHeapBuffer callArguments = new OffHeapBuffer();
+  private final long iteratorAddress = callArguments.address();
   private final long lengthAddress = iteratorAddress + Long.BYTES;
 
   /** A copy of the key, since RocksDB may reuse its buffer for the next one. */
@@ -55,7 +55,7 @@ final class MemtableIterator extends SortedRun {
       OffHeap.copy(found, keyAddress, keyLength);
       valueAddress = IteratorCalls.value(iteratorAddress, lengthAddress);
       valueLength = (int) OffHeap.getLong(lengthAddress);
-      taken = false;
+      consumed = false;
     } else {
       try {
         iterator.status();
@@ -75,6 +75,6 @@ final class MemtableIterator extends SortedRun {
     valid = false;
     iterator.close();
     key.close();
-    calls.close();
+    callArguments.close();
   }
 }

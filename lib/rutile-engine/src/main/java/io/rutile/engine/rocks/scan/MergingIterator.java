@@ -3,7 +3,7 @@ package io.rutile.engine.rocks.scan;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.base.threshold.Threshold;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import java.util.Arrays;
 import java.util.List;
@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by one cursor.
  */
 final class MergingIterator implements AutoCloseable {
-  /** A value of {@link #common} that forces the next key to be compared with the fence. */
+  /** A value of {@link #fencePrefixLength} that forces the next key to be compared with the fence. */
   private static final int ALWAYS_COMPARE = Integer.MAX_VALUE;
 
   /** The initial look-ahead, when the distance to the fence is unknown. */
-  private static final int FIRST_AHEAD = Threshold.of(8);
+  private static final int INITIAL_LOOK_AHEAD = Threshold.of(8);
 
   private final List<? extends SortedRun> runs;
   private final List<? extends AutoCloseable> resources;
@@ -37,14 +37,14 @@ final class MergingIterator implements AutoCloseable {
   private int fenceLength;
 
   /** The length of the common prefix of the current key and the fence. */
-  private int common;
+  private int fencePrefixLength;
 
-  private int ahead = FIRST_AHEAD;
+  private int lookAheadSize = INITIAL_LOOK_AHEAD;
 
   /** The size of the last look-ahead batch, and how many of its entries were consumed. */
-  private int exposed;
+  private int batchSize;
 
-  private int used;
+  private int batchConsumed;
 
   /**
    * @param runs the runs, newest first, each positioned on its first entry
@@ -76,8 +76,8 @@ final class MergingIterator implements AutoCloseable {
   boolean next() {
     SortedRun run = current;
     while (run != null) {
-      run.taken = true;
-      if (run.next() && (run.shared > common || fenceLength == 0 || isBeforeFence(run))) {
+      run.consumed = true;
+      if (run.next() && (run.sharedPrefixLength > fencePrefixLength || fenceLength == 0 || isBeforeFence(run))) {
         if (!run.deleted) {
           return true;
         }
@@ -85,33 +85,33 @@ final class MergingIterator implements AutoCloseable {
         run = null;
       }
     }
-    return chooseValue();
+    return selectLiveEntry();
   }
 
   /** Fills a batch with the current run's next entries, up to the fence, and returns the count. */
-  int lookAhead(EntriesAhead into, int most) {
-    if (used < exposed) {
+  int lookAhead(LookAheadBatch batch, int maxEntries) {
+    if (batchConsumed < batchSize) {
       // The caller is stepping one entry at a time; a step must not cost a full look-ahead.
-      ahead = Math.min(ahead, 2 * used + 1);
+      lookAheadSize = Math.min(lookAheadSize, 2 * batchConsumed + 1);
     }
-    int wanted = Math.min(most, ahead);
-    int count = current().lookAhead(into, wanted);
-    if (fenceLength > 0 && count > 0 && !isBeforeFence(into, count - 1)) {
-      count = firstPastFence(into, count - 1);
+    int limit = Math.min(maxEntries, lookAheadSize);
+    int count = current().lookAhead(batch, limit);
+    if (fenceLength > 0 && count > 0 && !isBeforeFence(batch, count - 1)) {
+      count = firstPastFence(batch, count - 1);
       // Entries past the fence were decoded needlessly, and will be decoded again.
-      ahead = Math.clamp(2L * count, FIRST_AHEAD, EntriesAhead.MAX);
-    } else if (count == ahead) {
-      ahead = Math.min(EntriesAhead.MAX, 2 * ahead);
+      lookAheadSize = Math.clamp(2L * count, INITIAL_LOOK_AHEAD, LookAheadBatch.MAX_ENTRIES);
+    } else if (count == lookAheadSize) {
+      lookAheadSize = Math.min(LookAheadBatch.MAX_ENTRIES, 2 * lookAheadSize);
     }
-    exposed = count;
-    used = 0;
-    into.show(count);
+    batchSize = count;
+    batchConsumed = 0;
+    batch.setSize(count);
     return count;
   }
 
-  private int firstPastFence(EntriesAhead entries, int past) {
+  private int firstPastFence(LookAheadBatch entries, int knownPastFence) {
     int low = 0;
-    int high = past;
+    int high = knownPastFence;
     while (low < high) {
       int middle = (low + high) >>> 1;
       if (isBeforeFence(entries, middle)) {
@@ -123,62 +123,62 @@ final class MergingIterator implements AutoCloseable {
     return low;
   }
 
-  private boolean isBeforeFence(EntriesAhead entries, int entry) {
+  private boolean isBeforeFence(LookAheadBatch entries, int entry) {
     return OffHeap.compare(
             entries.keys()[entry], entries.keyLengths()[entry], fenceAddress, fenceLength)
         < 0;
   }
 
-  void skip(EntriesAhead entries, int count) {
-    used = count;
+  void skip(LookAheadBatch entries, int count) {
+    batchConsumed = count;
     current().skip(entries, count);
-    common = ALWAYS_COMPARE;
+    fencePrefixLength = ALWAYS_COMPARE;
   }
 
-  private boolean chooseValue() {
-    while (choose()) {
+  private boolean selectLiveEntry() {
+    while (selectRun()) {
       SortedRun run = current();
       if (!run.deleted) {
         return true;
       }
-      run.taken = true;
+      run.consumed = true;
       run.next();
     }
     return false;
   }
 
   private boolean isBeforeFence(SortedRun run) {
-    int equal = OffHeap.mismatch(run.keyAddress, run.keyLength, fenceAddress, fenceLength);
-    if (equal == fenceLength) {
+    int commonPrefix = OffHeap.mismatch(run.keyAddress, run.keyLength, fenceAddress, fenceLength);
+    if (commonPrefix == fenceLength) {
       return false;
     }
-    if (equal == run.keyLength) {
-      common = ALWAYS_COMPARE;
+    if (commonPrefix == run.keyLength) {
+      fencePrefixLength = ALWAYS_COMPARE;
       return true;
     }
-    common = equal;
+    fencePrefixLength = commonPrefix;
     return Byte.compareUnsigned(
-            OffHeap.getByte(run.keyAddress + equal), OffHeap.getByte(fenceAddress + equal))
+            OffHeap.getByte(run.keyAddress + commonPrefix), OffHeap.getByte(fenceAddress + commonPrefix))
         < 0;
   }
 
   /** Selects the run with the smallest key, and sets the fence. */
-  private boolean choose() {
+  private boolean selectRun() {
     SortedRun first = null;
     for (SortedRun run : runs) {
       if (!run.valid) {
         continue;
       }
-      int order = first == null ? -1 : compare(run, first);
-      if (order < 0) {
+      int cmp = first == null ? -1 : compare(run, first);
+      if (cmp < 0) {
         first = run;
-      } else if (order == 0 && first != null) {
+      } else if (cmp == 0 && first != null) {
         SortedRun older = run;
         if (run.isUnordered() && first.isUnordered() && isNewer(run, first)) {
           older = first;
           first = run;
         }
-        older.taken = true;
+        older.consumed = true;
         older.next();
       }
     }
@@ -214,7 +214,7 @@ final class MergingIterator implements AutoCloseable {
         fenceLength = run.keyLength;
       }
     }
-    common = ALWAYS_COMPARE;
+    fencePrefixLength = ALWAYS_COMPARE;
   }
 
   private static int compare(SortedRun a, SortedRun b) {
@@ -223,20 +223,20 @@ final class MergingIterator implements AutoCloseable {
 
   /** The key from which to resume: every entry before it has been returned. */
   byte[] resumeKey() {
-    byte[] nearest = null;
+    byte[] smallest = null;
     for (SortedRun run : runs) {
       if (run.valid) {
-        byte[] key = new byte[run.keyLength + (run.taken ? 1 : 0)];
+        byte[] key = new byte[run.keyLength + (run.consumed ? 1 : 0)];
         OffHeap.copyTo(run.keyAddress, run.keyLength, key, 0);
-        if (nearest == null || Arrays.compareUnsigned(key, nearest) < 0) {
-          nearest = key;
+        if (smallest == null || Arrays.compareUnsigned(key, smallest) < 0) {
+          smallest = key;
         }
       }
     }
-    if (nearest == null) {
+    if (smallest == null) {
       throw new IllegalStateException("no sorted run is positioned on an entry");
     }
-    return nearest;
+    return smallest;
   }
 
   @Override

@@ -4,7 +4,7 @@ import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EngineException;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.rocks.ffi.IteratorCalls;
 import java.util.Arrays;
@@ -27,11 +27,11 @@ final class NativeCursor extends InPlaceCursor {
      * Starts a block scan of the cursor's range at {@code from}, or returns null if that is
      * impossible.
      *
-     * @param skippedMax the maximum number of consecutive hidden entries to skip. Such entries may
+     * @param maxSkipped the maximum number of consecutive hidden entries to skip. Such entries may
      *     lie far beyond the rows that the caller needs, so the limit grows only with the work
      *     done.
      */
-    @Nullable MergingIterator scan(byte[] from, int skippedMax);
+    @Nullable MergingIterator scan(byte[] from, int maxSkipped);
   }
 
   private static final int NOT_HELD = -1;
@@ -59,8 +59,8 @@ final class NativeCursor extends InPlaceCursor {
 
   private int slot = NOT_HELD;
   private boolean valid;
-  private @Nullable MergingIterator runs;
-  private @Nullable EntriesAhead ahead;
+  private @Nullable MergingIterator activeBlockScan;
+  private @Nullable LookAheadBatch lookAheadBatch;
   private int stepsLeft = STEPS_BEFORE_BLOCK_SCAN;
   private int backoffSteps = STEPS_BEFORE_BLOCK_SCAN;
 
@@ -111,7 +111,7 @@ final class NativeCursor extends InPlaceCursor {
     beginMove();
     MergingIterator blockScan = startFrom == null ? null : blocks.scan(startFrom, backoffSteps);
     if (blockScan != null) {
-      return begin(blockScan);
+      return beginBlockScan(blockScan);
     }
     iterator.seekToFirst();
     return afterMove();
@@ -127,15 +127,15 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   public boolean next() {
     requireEntry();
-    MergingIterator merged = runs;
+    MergingIterator merged = activeBlockScan;
     if (merged != null) {
-      return nextOf(merged);
+      return advanceBlockScan(merged);
     }
     if (--stepsLeft <= 0) {
       byte[] from = Arrays.copyOf(key(), keyLength + 1);
       MergingIterator blockScan = blocks.scan(from, backoffSteps);
       if (blockScan != null) {
-        return begin(blockScan);
+        return beginBlockScan(blockScan);
       }
       backoffSteps = Math.min(2 * backoffSteps, MAX_STEPS_BEFORE_BLOCK_SCAN);
       stepsLeft = backoffSteps;
@@ -145,33 +145,33 @@ final class NativeCursor extends InPlaceCursor {
   }
 
   /** Starts a block scan at {@code from}, or returns null if that is impossible. For tests. */
-  @Nullable MergingIterator scanBlocks(byte[] from, int skippedMax) {
-    return blocks.scan(from, skippedMax);
+  @Nullable MergingIterator scanBlocks(byte[] from, int maxSkipped) {
+    return blocks.scan(from, maxSkipped);
   }
 
-  private boolean begin(MergingIterator blockScan) {
-    runs = blockScan;
+  private boolean beginBlockScan(MergingIterator blockScan) {
+    activeBlockScan = blockScan;
     cursor.attach(blockScan);
-    return nextOf(blockScan);
+    return advanceBlockScan(blockScan);
   }
 
-  private boolean nextOf(MergingIterator merged) {
+  private boolean advanceBlockScan(MergingIterator merged) {
     try {
       valid = merged.next();
     } catch (FallbackException e) {
       byte[] from = merged.resumeKey();
-      endRuns();
+      endBlockScan();
       stepsLeft = backoffSteps;
       iterator.seek(from);
       return afterMove();
     }
     if (valid) {
-      show(merged.current());
+      setEntry(merged.current());
     }
     return valid;
   }
 
-  private void show(SortedRun run) {
+  private void setEntry(SortedRun run) {
     keyAddress = run.keyAddress;
     keyLength = run.keyLength;
     valueAddress = run.valueAddress;
@@ -179,37 +179,37 @@ final class NativeCursor extends InPlaceCursor {
   }
 
   @Override
-  public @Nullable EntriesAhead lookAhead(int most) {
+  public @Nullable LookAheadBatch lookAhead(int maxEntries) {
     requireEntry();
-    MergingIterator merged = runs;
+    MergingIterator merged = activeBlockScan;
     if (merged == null) {
       return null;
     }
-    EntriesAhead entries = ahead;
+    LookAheadBatch entries = lookAheadBatch;
     if (entries == null) {
-      entries = new EntriesAhead();
-      ahead = entries;
+      entries = new LookAheadBatch();
+      lookAheadBatch = entries;
     }
-    return merged.lookAhead(entries, most) == 0 ? null : entries;
+    return merged.lookAhead(entries, maxEntries) == 0 ? null : entries;
   }
 
   @Override
   public void skip(int count) {
-    MergingIterator merged = runs;
-    EntriesAhead entries = ahead;
+    MergingIterator merged = activeBlockScan;
+    LookAheadBatch entries = lookAheadBatch;
     if (merged == null || entries == null || count > entries.size()) {
       throw new IllegalStateException("cannot skip past the look-ahead batch");
     }
     merged.skip(entries, count);
-    show(merged.current());
+    setEntry(merged.current());
   }
 
   @Override
   public boolean prev() {
     requireEntry();
-    if (runs != null) {
+    if (activeBlockScan != null) {
       byte[] key = key();
-      endRuns();
+      endBlockScan();
       iterator.seek(key);
       if (!afterMove()) {
         return seekToLast(); // Only the newer files had the key.
@@ -222,14 +222,14 @@ final class NativeCursor extends InPlaceCursor {
 
   private void beginMove() {
     requireHeld();
-    endRuns();
+    endBlockScan();
     stepsLeft = backoffSteps;
   }
 
-  private void endRuns() {
-    MergingIterator merged = runs;
+  private void endBlockScan() {
+    MergingIterator merged = activeBlockScan;
     if (merged != null) {
-      runs = null;
+      activeBlockScan = null;
       cursor.attach(null);
       merged.close();
     }
@@ -272,12 +272,12 @@ final class NativeCursor extends InPlaceCursor {
   public void close() {
     exit();
     valid = false;
-    runs = null;
+    activeBlockScan = null;
     cursor.close();
     scratch.close();
-    if (ahead != null) {
-      ahead.close();
-      ahead = null;
+    if (lookAheadBatch != null) {
+      lookAheadBatch.close();
+      lookAheadBatch = null;
     }
   }
 }

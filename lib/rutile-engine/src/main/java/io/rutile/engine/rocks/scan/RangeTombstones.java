@@ -34,7 +34,7 @@ final class RangeTombstones {
    * With more tombstones than this, every range is assumed to be covered, instead of being compared
    * with each tombstone.
    */
-  private static final int COMPARED_MAX = Threshold.of(1024);
+  private static final int MAX_COMPARED_TOMBSTONES = Threshold.of(1024);
 
   /** A range tombstone, recorded before it is written. */
   static final class Tombstone {
@@ -59,15 +59,15 @@ final class RangeTombstones {
 
   private final Cf cf;
   private final RocksDB database;
-  private final ColumnFamilyHandle family;
+  private final ColumnFamilyHandle cfHandle;
   private final ReplayedMemtable replayed;
   private final List<Tombstone> recorded = new ArrayList<>(); // guarded by this
 
-  RangeTombstones(Cf cf, RocksDB database, ColumnFamilyHandle family) {
+  RangeTombstones(Cf cf, RocksDB database, ColumnFamilyHandle cfHandle) {
     this.cf = cf;
     this.database = database;
-    this.family = family;
-    this.replayed = new ReplayedMemtable(database, family);
+    this.cfHandle = cfHandle;
+    this.replayed = new ReplayedMemtable(database, cfHandle);
   }
 
   /**
@@ -92,7 +92,7 @@ final class RangeTombstones {
           }
         });
     if (!found.isEmpty()) {
-      forgetFlushed();
+      removeFlushed();
       synchronized (this) {
         recorded.addAll(found);
       }
@@ -102,11 +102,11 @@ final class RangeTombstones {
 
   /** Whether a memtable may hold a range tombstone that overlaps [lower, upper). */
   boolean mayCover(byte[] lower, byte[] upper) {
-    return !replayed.isFlushed() || (overlaps(lower, upper) && !forgetFlushed());
+    return !replayed.isFlushed() || (overlaps(lower, upper) && !removeFlushed());
   }
 
   private synchronized boolean overlaps(byte[] lower, byte[] upper) {
-    if (recorded.size() > COMPARED_MAX) {
+    if (recorded.size() > MAX_COMPARED_TOMBSTONES) {
       return true;
     }
     for (Tombstone tombstone : recorded) {
@@ -120,7 +120,7 @@ final class RangeTombstones {
   /**
    * Drops the written tombstones if the memtables hold no deletions, and returns whether it did.
    */
-  private boolean forgetFlushed() {
+  private boolean removeFlushed() {
     Set<Tombstone> written = written();
     if (memtablesHaveDeletions()) {
       return false;
@@ -138,8 +138,8 @@ final class RangeTombstones {
   /** The active memtable is read first, so one that becomes immutable meanwhile is not missed. */
   private boolean memtablesHaveDeletions() {
     try {
-      return database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table") != 0
-          || database.getLongProperty(family, "rocksdb.num-deletes-imm-mem-tables") != 0;
+      return database.getLongProperty(cfHandle, "rocksdb.num-deletes-active-mem-table") != 0
+          || database.getLongProperty(cfHandle, "rocksdb.num-deletes-imm-mem-tables") != 0;
     } catch (RocksDBException e) {
       return true;
     }

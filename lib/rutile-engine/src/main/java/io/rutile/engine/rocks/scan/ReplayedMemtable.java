@@ -15,15 +15,15 @@ import org.rocksdb.RocksDBException;
  */
 final class ReplayedMemtable {
   private final RocksDB database;
-  private final ColumnFamilyHandle family;
+  private final ColumnFamilyHandle cfHandle;
   private volatile boolean flushed;
   private long entriesSeen;
   private boolean replaced;
 
   /** Must be created before the first write to the opened database. */
-  ReplayedMemtable(RocksDB database, ColumnFamilyHandle family) {
+  ReplayedMemtable(RocksDB database, ColumnFamilyHandle cfHandle) {
     this.database = database;
-    this.family = family;
+    this.cfHandle = cfHandle;
     refresh();
   }
 
@@ -36,10 +36,10 @@ final class ReplayedMemtable {
 
   private synchronized void refresh() {
     try {
-      long entries = database.getLongProperty(family, "rocksdb.num-entries-active-mem-table");
+      long entries = database.getLongProperty(cfHandle, "rocksdb.num-entries-active-mem-table");
       replaced |= entries == 0 || entries < entriesSeen;
       entriesSeen = entries;
-      if (replaced && database.getLongProperty(family, "rocksdb.num-immutable-mem-table") == 0) {
+      if (replaced && database.getLongProperty(cfHandle, "rocksdb.num-immutable-mem-table") == 0) {
         flushed = true;
       }
     } catch (RocksDBException e) {

@@ -5,7 +5,7 @@ import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
@@ -95,20 +95,20 @@ final class SelfCheck {
   private static void run(Consumer<BlockBasedTableConfig> format) throws RocksDBException {
     try (Env memory = new RocksMemEnv(Env.getDefault());
         Cache cache = new LRUCache(MEMORY_BYTES);
-        DBOptions general = new DBOptions();
-        ColumnFamilyOptions family = new ColumnFamilyOptions()) {
+        DBOptions dbOptions = new DBOptions();
+        ColumnFamilyOptions cfOptions = new ColumnFamilyOptions()) {
       BlockBasedTableConfig table =
           new BlockBasedTableConfig().setBlockCache(cache).setBlockSize(BLOCK_BYTES);
-      BlockReader.pinOptions(family, table);
+      BlockReader.pinOptions(cfOptions, table);
       format.accept(table);
-      family.setTableFormatConfig(table).setWriteBufferSize(MEMORY_BYTES);
-      general.setEnv(memory).setCreateIfMissing(true).setMaxFileOpeningThreads(1);
-      general.setStatsDumpPeriodSec(0).setStatsPersistPeriodSec(0);
-      try (Options options = new Options(general, family);
+      cfOptions.setTableFormatConfig(table).setWriteBufferSize(MEMORY_BYTES);
+      dbOptions.setEnv(memory).setCreateIfMissing(true).setMaxFileOpeningThreads(1);
+      dbOptions.setStatsDumpPeriodSec(0).setStatsPersistPeriodSec(0);
+      try (Options options = new Options(dbOptions, cfOptions);
           RocksDB database = RocksDB.open(options, DIRECTORY.toString());
           BlockReader reader =
               new BlockReader(
-                  new BlockReader.Source(
+                  new BlockReader.Dependencies(
                       DIRECTORY,
                       database,
                       new SstCatalog(DIRECTORY, database, () -> new Options().setEnv(memory)),
@@ -131,14 +131,14 @@ final class SelfCheck {
     database.delete(key(KEYS / 4 + 2));
     flush();
     putEvery(13);
-    require(compare(), "the block reader fell back to the iterator on plain data");
+    require(scanMatchesIterator(), "the block reader fell back to the iterator on plain data");
 
     database.delete(key(KEYS / 2));
-    require(!compare(), "the block reader missed a tombstone in the memtable");
+    require(!scanMatchesIterator(), "the block reader missed a tombstone in the memtable");
 
     database.deleteRange(key(1), key(KEYS / 2));
     flush();
-    require(!compare(), "the block reader missed a range tombstone in an SST file");
+    require(!scanMatchesIterator(), "the block reader missed a range tombstone in an SST file");
   }
 
   private void putEvery(int step) throws RocksDBException {
@@ -155,16 +155,16 @@ final class SelfCheck {
   }
 
   private void flush() throws RocksDBException {
-    try (FlushOptions how = new FlushOptions().setWaitForFlush(true)) {
-      database.flush(how);
+    try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
+      database.flush(flushOptions);
     }
   }
 
   /** Compares a scan with the iterator; returns whether it reached the end without falling back. */
-  private boolean compare() {
+  private boolean scanMatchesIterator() {
     Snapshot snapshot = database.getSnapshot();
     try (RocksIterator expected = database.newIterator();
-        EntriesAhead ahead = new EntriesAhead();
+        LookAheadBatch batch = new LookAheadBatch();
         MergingIterator scan =
             reader.scan(
                 Cf.DEFAULT,
@@ -180,17 +180,17 @@ final class SelfCheck {
       while (scan.next()) {
         SortedRun run = scan.current();
         expect(expected, run.keyAddress, run.keyLength, run.valueAddress, run.valueLength);
-        int shown = scan.lookAhead(ahead, 2);
-        for (int i = 0; i < shown; i++) {
+        int count = scan.lookAhead(batch, 2);
+        for (int i = 0; i < count; i++) {
           expect(
               expected,
-              ahead.keys()[i],
-              ahead.keyLengths()[i],
-              ahead.values()[i],
-              ahead.valueLengths()[i]);
+              batch.keys()[i],
+              batch.keyLengths()[i],
+              batch.values()[i],
+              batch.valueLengths()[i]);
         }
-        if (shown > 0) {
-          scan.skip(ahead, shown);
+        if (count > 0) {
+          scan.skip(batch, count);
         }
       }
       require(!expected.isValid(), "the block reader missed entries");
@@ -210,13 +210,13 @@ final class SelfCheck {
       RocksIterator expected, long key, int keyLength, long value, int valueLength) {
     require(
         expected.isValid()
-            && holds(key, keyLength, expected.key())
-            && holds(value, valueLength, expected.value()),
+            && contentEquals(key, keyLength, expected.key())
+            && contentEquals(value, valueLength, expected.value()),
         "the block reader returned an entry that the iterator did not");
     expected.next();
   }
 
-  private static boolean holds(long address, int length, byte[] bytes) {
+  private static boolean contentEquals(long address, int length, byte[] bytes) {
     return length == bytes.length && Arrays.equals(OffHeap.toArray(address, length), bytes);
   }
 

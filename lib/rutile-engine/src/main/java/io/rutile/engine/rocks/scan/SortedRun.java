@@ -1,6 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 
 /**
  * A sorted run of a CF, with each key at most once: the memtables, or the files of a level. It is
@@ -13,7 +13,7 @@ abstract class SortedRun implements AutoCloseable {
   int valueLength;
 
   /** How many leading bytes the key is known to share with this run's previous key. */
-  int shared;
+  int sharedPrefixLength;
 
   /** The entry's sequence number; 0 if unknown. */
   long entrySequence;
@@ -24,7 +24,7 @@ abstract class SortedRun implements AutoCloseable {
   boolean deleted;
 
   /** Whether the entry has been returned or skipped, so that a fallback resumes after it. */
-  boolean taken;
+  boolean consumed;
 
   /**
    * Moves to the next entry.
@@ -35,15 +35,15 @@ abstract class SortedRun implements AutoCloseable {
   abstract boolean next();
 
   /**
-   * Reads up to {@code most} further entries of the current block into the batch, and returns the
+   * Reads up to {@code maxEntries} further entries of the current block into the batch, and returns the
    * count.
    */
-  int lookAhead(EntriesAhead into, int most) {
+  int lookAhead(LookAheadBatch batch, int maxEntries) {
     return 0;
   }
 
   /** Moves to the entry at this one-based position in the look-ahead batch. */
-  void skip(EntriesAhead batch, int count) {
+  void skip(LookAheadBatch batch, int count) {
     throw new IllegalStateException("cannot skip without a look-ahead batch");
   }
 

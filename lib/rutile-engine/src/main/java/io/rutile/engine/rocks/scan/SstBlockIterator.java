@@ -3,7 +3,7 @@ package io.rutile.engine.rocks.scan;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.base.threshold.Threshold;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.rocks.ffi.IteratorCalls;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.util.List;
@@ -34,25 +34,25 @@ import org.rocksdb.SstFileReaderIterator;
 final class SstBlockIterator extends SortedRun {
   private static final int DELETION = 0;
   private static final int PUT = 1;
-  private static final int TRAILER = Long.BYTES;
+  private static final int TRAILER_BYTES = Long.BYTES;
 
   /** Longer keys are left to RocksDB. */
-  private static final int KEY_MAX = Threshold.of(12 << 10);
+  private static final int MAX_KEY_BYTES = Threshold.of(12 << 10);
 
   /** The maximum total size of the keys in a look-ahead batch. */
-  private static final int AHEAD_BYTES = Threshold.of(32 << 10);
+  private static final int LOOK_AHEAD_BYTES = Threshold.of(32 << 10);
 
   /** Padding after a key, since copying eight bytes at a time may overrun it. */
-  private static final int SLACK = 2 * Long.BYTES;
+  private static final int PADDING_BYTES = 2 * Long.BYTES;
 
   private final SstFileCache cache;
   private final List<String> files;
   private final boolean unordered;
-  private final ReadOptions reads;
+  private final ReadOptions readOptions;
   private final long sequence;
-  private final OffHeapBuffer calls = new OffHeapBuffer();
+  private final OffHeapBuffer callArguments = new OffHeapBuffer();
   private final OffHeapBuffer keyBuffer = new OffHeapBuffer();
-  private final long iteratorAddress = calls.address();
+  private final long iteratorAddress = callArguments.address();
   private final long lengthAddress = iteratorAddress + Long.BYTES;
 
   private int nextFile;
@@ -71,13 +71,13 @@ final class SstBlockIterator extends SortedRun {
    * @param sequence the snapshot's sequence number
    */
   SstBlockIterator(
-      SstFileCache cache, List<String> files, boolean unordered, ReadOptions reads, long sequence) {
+      SstFileCache cache, List<String> files, boolean unordered, ReadOptions readOptions, long sequence) {
     this.cache = cache;
     this.files = files;
     this.unordered = unordered;
-    this.reads = reads;
+    this.readOptions = readOptions;
     this.sequence = sequence;
-    this.keyAddress = keyBuffer.reserve(KEY_MAX + TRAILER + SLACK);
+    this.keyAddress = keyBuffer.reserve(MAX_KEY_BYTES + TRAILER_BYTES + PADDING_BYTES);
   }
 
   @Override
@@ -99,59 +99,59 @@ final class SstBlockIterator extends SortedRun {
   @Override
   boolean next() {
     while (true) {
-      long at = entryEnd;
-      int header = OffHeap.getInt(at);
-      int same;
-      int rest;
+      long position = entryEnd;
+      int header = OffHeap.getInt(position);
+      int sharedBytes;
+      int unsharedBytes;
       int length;
       if ((header & 0x808080) == 0) {
-        same = header & 0x7F;
-        rest = header >>> 8 & 0x7F;
+        sharedBytes = header & 0x7F;
+        unsharedBytes = header >>> 8 & 0x7F;
         length = header >>> 16 & 0x7F;
-        at += 3;
+        position += 3;
       } else if ((header & 0x80808080) == 0x800000) {
-        same = header & 0x7F;
-        rest = header >>> 8 & 0x7F;
+        sharedBytes = header & 0x7F;
+        unsharedBytes = header >>> 8 & 0x7F;
         length = header >>> 16 & 0x7F | header >>> 24 << 7;
-        at += 4;
+        position += 4;
       } else {
-        same = varint(at);
-        at = skipVarint(at);
-        rest = varint(at);
-        at = skipVarint(at);
-        length = varint(at);
-        at = skipVarint(at);
+        sharedBytes = varint(position);
+        position = skipVarint(position);
+        unsharedBytes = varint(position);
+        position = skipVarint(position);
+        length = varint(position);
+        position = skipVarint(position);
       }
-      if ((same | rest) == 0) {
+      if ((sharedBytes | unsharedBytes) == 0) {
         return nextBlock();
       }
-      int stored = same + rest;
-      boolean repeats =
+      int stored = sharedBytes + unsharedBytes;
+      boolean sameUserKey =
           stored == storedLength
-              && (same >= stored - TRAILER
-                  || (same == 0 && OffHeap.equal(at, keyAddress, stored - TRAILER)));
-      if (!repeats) {
-        if (rest < TRAILER || stored > KEY_MAX + TRAILER || same > storedLength) {
+              && (sharedBytes >= stored - TRAILER_BYTES
+                  || (sharedBytes == 0 && OffHeap.equal(position, keyAddress, stored - TRAILER_BYTES)));
+      if (!sameUserKey) {
+        if (unsharedBytes < TRAILER_BYTES || stored > MAX_KEY_BYTES + TRAILER_BYTES || sharedBytes > storedLength) {
           throw new FallbackException("failed to decode an SST entry");
         }
-        long trailer = OffHeap.getLong(at + rest - TRAILER);
-        requireKnown(trailer);
+        long trailer = OffHeap.getLong(position + unsharedBytes - TRAILER_BYTES);
+        requireSupported(trailer);
         deleted = (byte) trailer == DELETION;
         entrySequence = sequenceOf(trailer);
       }
-      for (long to = keyAddress + same, from = at, end = at + rest;
+      for (long to = keyAddress + sharedBytes, from = position, end = position + unsharedBytes;
           from < end;
           from += Long.BYTES, to += Long.BYTES) {
         OffHeap.putLong(to, OffHeap.getLong(from));
       }
       storedLength = stored;
-      valueAddress = at + rest;
+      valueAddress = position + unsharedBytes;
       entryEnd = valueAddress + length;
-      if (!repeats) {
-        keyLength = stored - TRAILER;
+      if (!sameUserKey) {
+        keyLength = stored - TRAILER_BYTES;
         valueLength = length;
-        shared = same;
-        taken = false;
+        sharedPrefixLength = sharedBytes;
+        consumed = false;
         return true;
       }
       // Skip an older version of the same key, which a snapshot has retained.
@@ -163,89 +163,89 @@ final class SstBlockIterator extends SortedRun {
    * repeated key. {@link #next} handles the rest, and decides when to fall back.
    */
   @Override
-  int lookAhead(EntriesAhead into, int most) {
-    long[] keys = into.keys();
-    int[] keyLengths = into.keyLengths();
-    int[] shared = into.shared();
-    long[] values = into.values();
-    int[] valueLengths = into.valueLengths();
-    long seen = sequence;
-    long before = keyAddress;
-    int storedBefore = storedLength;
-    long key = into.reserveKeys(AHEAD_BYTES + SLACK);
-    long keysEnd = key + AHEAD_BYTES;
-    long at = entryEnd;
+  int lookAhead(LookAheadBatch batch, int maxEntries) {
+    long[] keys = batch.keys();
+    int[] keyLengths = batch.keyLengths();
+    int[] shared = batch.sharedPrefixLengths();
+    long[] values = batch.values();
+    int[] valueLengths = batch.valueLengths();
+    long snapshotSequence = sequence;
+    long previousKey = keyAddress;
+    int previousKeyLength = storedLength;
+    long key = batch.reserveKeys(LOOK_AHEAD_BYTES + PADDING_BYTES);
+    long keysEnd = key + LOOK_AHEAD_BYTES;
+    long position = entryEnd;
     int count = 0;
-    while (count < most) {
-      int header = OffHeap.getInt(at);
-      int same = header & 0x7F;
-      int rest = header >>> 8 & 0x7F;
+    while (count < maxEntries) {
+      int header = OffHeap.getInt(position);
+      int sharedBytes = header & 0x7F;
+      int unsharedBytes = header >>> 8 & 0x7F;
       int length = header >>> 16 & 0x7F;
       if ((header & 0x808080) == 0) {
-        at += 3;
+        position += 3;
       } else if ((header & 0x80808080) == 0x800000) {
         length |= header >>> 24 << 7;
-        at += 4;
+        position += 4;
       } else {
         break;
       }
-      int stored = same + rest;
+      int stored = sharedBytes + unsharedBytes;
       // At the end of the block, the header is all zeros.
-      if (rest < TRAILER || same > storedBefore || key + stored > keysEnd) {
+      if (unsharedBytes < TRAILER_BYTES || sharedBytes > previousKeyLength || key + stored > keysEnd) {
         break;
       }
-      long value = at + rest;
-      long trailer = OffHeap.getLong(value - TRAILER);
-      if ((byte) trailer != PUT || trailer >>> Byte.SIZE > seen) {
+      long value = position + unsharedBytes;
+      long trailer = OffHeap.getLong(value - TRAILER_BYTES);
+      if ((byte) trailer != PUT || trailer >>> Byte.SIZE > snapshotSequence) {
         break;
       }
-      for (int i = 0; i < same; i += Long.BYTES) {
-        OffHeap.putLong(key + i, OffHeap.getLong(before + i));
+      for (int i = 0; i < sharedBytes; i += Long.BYTES) {
+        OffHeap.putLong(key + i, OffHeap.getLong(previousKey + i));
       }
-      for (int i = 0; i < rest; i += Long.BYTES) {
-        OffHeap.putLong(key + same + i, OffHeap.getLong(at + i));
+      for (int i = 0; i < unsharedBytes; i += Long.BYTES) {
+        OffHeap.putLong(key + sharedBytes + i, OffHeap.getLong(position + i));
       }
-      int keyBytes = stored - TRAILER;
-      if (same == 0) {
-        same = OffHeap.mismatch(key, keyBytes, before, storedBefore - TRAILER);
+      int keyBytes = stored - TRAILER_BYTES;
+      if (sharedBytes == 0) {
+        sharedBytes = OffHeap.mismatch(key, keyBytes, previousKey, previousKeyLength - TRAILER_BYTES);
       }
-      if (same >= keyBytes && stored == storedBefore) {
+      if (sharedBytes >= keyBytes && stored == previousKeyLength) {
         break;
       }
       keys[count] = key;
       keyLengths[count] = keyBytes;
       // A shared prefix longer than the key extends into its trailer.
-      shared[count] = Math.min(same, Math.min(keyBytes, storedBefore - TRAILER));
+      shared[count] = Math.min(sharedBytes, Math.min(keyBytes, previousKeyLength - TRAILER_BYTES));
       values[count] = value;
       valueLengths[count] = length;
       count++;
-      before = key;
-      storedBefore = stored;
+      previousKey = key;
+      previousKeyLength = stored;
       key += stored;
-      at = value + length;
+      position = value + length;
     }
     return count;
   }
 
   @Override
-  void skip(EntriesAhead batch, int count) {
+  void skip(LookAheadBatch batch, int count) {
     int last = count - 1;
-    keyLength = batch.keyLengths()[last] + batch.cutBytes();
-    storedLength = keyLength + TRAILER;
-    OffHeap.copy(batch.keys()[last] - batch.cutBytes(), keyAddress, storedLength);
-    shared = 0;
+    keyLength = batch.keyLengths()[last] + batch.strippedBytes();
+    storedLength = keyLength + TRAILER_BYTES;
+    OffHeap.copy(batch.keys()[last] - batch.strippedBytes(), keyAddress, storedLength);
+    sharedPrefixLength = 0;
     valueAddress = batch.values()[last];
     valueLength = batch.valueLengths()[last];
     entryEnd = valueAddress + valueLength;
     deleted = false;
-    taken = false;
+    consumed = false;
   }
 
   private static int varint(long from) {
     int value = 0;
     int shift = 0;
-    for (long at = from; ; at++) {
-      byte next = OffHeap.getByte(at);
+    for (long position = from; ; position++) {
+      byte next = OffHeap.getByte(position);
       value |= (next & 0x7F) << shift;
       if (next >= 0) {
         return value;
@@ -255,15 +255,15 @@ final class SstBlockIterator extends SortedRun {
   }
 
   private static long skipVarint(long from) {
-    long at = from;
-    while (OffHeap.getByte(at) < 0) {
-      at++;
+    long position = from;
+    while (OffHeap.getByte(position) < 0) {
+      position++;
     }
-    return at + 1;
+    return position + 1;
   }
 
   /** Falls back unless the entry is a put or a deletion that the snapshot sees. */
-  private void requireKnown(long trailer) {
+  private void requireSupported(long trailer) {
     byte kind = (byte) trailer;
     if ((kind != PUT && kind != DELETION) || trailer >>> Byte.SIZE > sequence) {
       throw new FallbackException("an SST entry has an unknown type or is newer than the snapshot");
@@ -310,26 +310,26 @@ final class SstBlockIterator extends SortedRun {
     long found = IteratorCalls.key(iteratorAddress, lengthAddress);
     int length = (int) OffHeap.getLong(lengthAddress);
     long value = IteratorCalls.value(iteratorAddress, lengthAddress);
-    if (length == 0 || length > KEY_MAX) {
+    if (length == 0 || length > MAX_KEY_BYTES) {
       throw new FallbackException("a key is too long");
     }
-    if (OffHeap.getByte(found + length - 1) != OffHeap.getByte(value - TRAILER - 1)) {
+    if (OffHeap.getByte(found + length - 1) != OffHeap.getByte(value - TRAILER_BYTES - 1)) {
       throw new FallbackException("a value is not stored directly after its key");
     }
-    long trailer = OffHeap.getLong(value - TRAILER);
-    requireKnown(trailer);
+    long trailer = OffHeap.getLong(value - TRAILER_BYTES);
+    requireSupported(trailer);
     deleted = false;
     entrySequence = sequenceOf(trailer);
     OffHeap.copy(found, keyAddress, length);
     OffHeap.putLong(keyAddress + length, trailer);
     keyLength = length;
-    storedLength = length + TRAILER;
+    storedLength = length + TRAILER_BYTES;
     valueAddress = value;
     valueLength = (int) OffHeap.getLong(lengthAddress);
     entryEnd = value + valueLength;
-    shared = 0;
+    sharedPrefixLength = 0;
     valid = true;
-    taken = false;
+    consumed = false;
     return true;
   }
 
@@ -342,7 +342,7 @@ final class SstBlockIterator extends SortedRun {
     closeFile();
     nextFile++;
     file = opened;
-    SstFileReaderIterator created = opened.iterator(reads);
+    SstFileReaderIterator created = opened.iterator(readOptions);
     iterator = created;
     OffHeap.putLong(iteratorAddress, created.getNativeHandle());
     return true;
@@ -382,7 +382,7 @@ final class SstBlockIterator extends SortedRun {
   public void close() {
     valid = false;
     closeFile();
-    calls.close();
+    callArguments.close();
     keyBuffer.close();
   }
 }

@@ -17,14 +17,14 @@ import org.rocksdb.TableProperties;
  */
 final class SstFile {
   private static final String BYTEWISE = "leveldb.BytewiseComparator";
-  private static final long FORMAT_MIN = 2;
-  private static final long FORMAT_MAX = 5;
+  private static final long MIN_FORMAT_VERSION = 2;
+  private static final long MAX_FORMAT_VERSION = 5;
 
   /** The property that marks an ingested file. */
   private static final String INGESTED = "rocksdb.external_sst_file.version";
 
   private final SstFileReader reader;
-  private final @Nullable String refusal;
+  private final @Nullable String unsupportedReason;
   private final boolean ingested;
   private final boolean hasDeletions;
 
@@ -46,10 +46,10 @@ final class SstFile {
       reader.open(path.toString());
       TableProperties properties = reader.getTableProperties();
       this.ingested = properties.getUserCollectedProperties().containsKey(INGESTED);
-      this.refusal =
+      this.unsupportedReason =
           ingested && !WriterIdentity.isPresent(files, path)
               ? "a file has no writer identity, so its block cache keys are not unique"
-              : refusal(properties);
+              : unsupportedReason(properties);
       this.hasDeletions = properties.getNumDeletions() != 0;
       this.visibleFrom = ingested ? latestSequence : 0;
     } catch (RocksDBException | RuntimeException e) {
@@ -58,13 +58,13 @@ final class SstFile {
     }
   }
 
-  private static @Nullable String refusal(TableProperties properties) {
+  private static @Nullable String unsupportedReason(TableProperties properties) {
     if (properties.getNumRangeDeletions() != 0 || properties.getNumMergeOperands() != 0) {
       return "an SST file contains range tombstones or merge operands";
     }
     if (!BYTEWISE.equals(properties.getComparatorName())
-        || properties.getFormatVersion() < FORMAT_MIN
-        || properties.getFormatVersion() > FORMAT_MAX) {
+        || properties.getFormatVersion() < MIN_FORMAT_VERSION
+        || properties.getFormatVersion() > MAX_FORMAT_VERSION) {
       return "an SST file has an unknown format";
     }
     return null;
@@ -76,8 +76,8 @@ final class SstFile {
    * @throws FallbackException if it may not
    */
   void check(long sequence) {
-    if (refusal != null) {
-      throw new FallbackException(refusal);
+    if (unsupportedReason != null) {
+      throw new FallbackException(unsupportedReason);
     }
     if (sequence < visibleFrom) {
       throw new FallbackException("an SST file may be newer than the snapshot");
@@ -93,8 +93,8 @@ final class SstFile {
     return hasDeletions;
   }
 
-  SstFileReaderIterator iterator(ReadOptions reads) {
-    return reader.newIterator(reads);
+  SstFileReaderIterator iterator(ReadOptions readOptions) {
+    return reader.newIterator(readOptions);
   }
 
   /** Adds a reference, which the caller releases. Returns false if the file is closed. */

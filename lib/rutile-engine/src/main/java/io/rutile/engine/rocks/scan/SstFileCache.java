@@ -15,21 +15,21 @@ import org.rocksdb.RocksDBException;
  */
 final class SstFileCache implements AutoCloseable {
   /** The limit on open files. These descriptors are in addition to the database's own. */
-  private static final int OPEN_MAX = Threshold.of(512);
+  private static final int MAX_OPEN_FILES = Threshold.of(512);
 
-  private final BlockReader.Source source;
+  private final BlockReader.Dependencies dependencies;
   private final Options options;
-  private final ConcurrentMap<String, SstFile> open = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, SstFile> openFiles = new ConcurrentHashMap<>();
   private final AtomicInteger ingests = new AtomicInteger();
 
-  SstFileCache(BlockReader.Source source) {
-    this.source = source;
+  SstFileCache(BlockReader.Dependencies dependencies) {
+    this.dependencies = dependencies;
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
-            .setBlockCache(source.blockCache())
+            .setBlockCache(dependencies.blockCache())
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true);
-    this.options = source.fileOptions().get().setTableFormatConfig(table);
+    this.options = dependencies.fileOptions().get().setTableFormatConfig(table);
   }
 
   /**
@@ -39,7 +39,7 @@ final class SstFileCache implements AutoCloseable {
    */
   SstFile acquire(String name, long sequence) {
     while (true) {
-      SstFile file = open.get(name);
+      SstFile file = openFiles.get(name);
       if (file == null) {
         file = openFile(name);
       }
@@ -52,7 +52,7 @@ final class SstFileCache implements AutoCloseable {
           throw e;
         }
       }
-      open.remove(name, file);
+      openFiles.remove(name, file);
     }
   }
 
@@ -75,18 +75,18 @@ final class SstFileCache implements AutoCloseable {
   }
 
   private SstFile openFile(String name) {
-    if (open.size() >= OPEN_MAX) {
+    if (openFiles.size() >= MAX_OPEN_FILES) {
       trim();
     }
     try {
       boolean ingesting = isIngesting(); // Must be read before the sequence number.
-      long latest = source.database().getLatestSequenceNumber();
-      SstFile opened = new SstFile(path(name), options, source.files(), latest);
+      long latest = dependencies.database().getLatestSequenceNumber();
+      SstFile opened = new SstFile(path(name), options, dependencies.files(), latest);
       if (ingesting && opened.isIngested()) {
         opened.closeIfUnused();
         throw new FallbackException("an ingest is in progress");
       }
-      SstFile other = open.putIfAbsent(name, opened);
+      SstFile other = openFiles.putIfAbsent(name, opened);
       if (other == null) {
         return opened;
       }
@@ -99,15 +99,15 @@ final class SstFileCache implements AutoCloseable {
 
   /** RocksDB's names may begin with a slash. */
   private Path path(String name) {
-    return Path.of(source.directory().toString(), name);
+    return Path.of(dependencies.directory().toString(), name);
   }
 
   /** Closes files that the database has deleted, or all unused ones if too many are open. */
   void trim() {
-    boolean full = open.size() >= OPEN_MAX;
-    open.forEach((name, file) -> {
+    boolean full = openFiles.size() >= MAX_OPEN_FILES;
+    openFiles.forEach((name, file) -> {
       if ((full || !Files.exists(path(name))) && file.closeIfUnused()) {
-        open.remove(name, file);
+        openFiles.remove(name, file);
       }
     });
   }
@@ -115,7 +115,7 @@ final class SstFileCache implements AutoCloseable {
   /** Call only after all scans have finished. */
   @Override
   public void close() {
-    open.values().forEach(SstFile::closeIfUnused);
+    openFiles.values().forEach(SstFile::closeIfUnused);
     options.close();
   }
 }

@@ -22,7 +22,7 @@ import java.util.Map;
  */
 final class WriterIdentity {
   private static final int FOOTER_BYTES = 53;
-  private static final int BLOCK_BYTES_MAX = 1 << 20;
+  private static final int MAX_BLOCK_BYTES = 1 << 20;
   private static final byte[] ABSENT = {};
 
   private WriterIdentity() {}
@@ -69,7 +69,7 @@ final class WriterIdentity {
 
   private static byte[] read(DataFiles files, Path file, long offset, long length)
       throws IOException {
-    if (length < 0 || length > BLOCK_BYTES_MAX) {
+    if (length < 0 || length > MAX_BLOCK_BYTES) {
       throw new IOException("unexpected block size: " + length + " bytes");
     }
     try (InputStream in = files.read(file)) {

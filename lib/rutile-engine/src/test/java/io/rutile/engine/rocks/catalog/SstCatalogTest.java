@@ -39,8 +39,8 @@ class SstCatalogTest {
       database.compactRange(database.getDefaultColumnFamily(), null, null, all);
       SstCatalog catalog = new SstCatalog(directory, database, Options::new);
 
-      List<String> atOnce = names(catalog.upperLevels(database.getDefaultColumnFamily()));
-      List<String> inPages = names(catalog.upperLevels(database.getDefaultColumnFamily()));
+      List<String> atOnce = names(catalog.upperLevelFiles(database.getDefaultColumnFamily()));
+      List<String> inPages = names(catalog.upperLevelFiles(database.getDefaultColumnFamily()));
 
       assertThat(inPages).hasSize(FILES).isEqualTo(atOnce);
     }

@@ -155,7 +155,7 @@ class BlockReaderTest {
   private BlockReader reader(RocksDB database, boolean selfCheckPasses) {
     BlockReader reader =
         new BlockReader(
-            new BlockReader.Source(
+            new BlockReader.Dependencies(
                 directory,
                 database,
                 new SstCatalog(directory, database, Options::new),

@@ -11,7 +11,7 @@ import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
@@ -190,7 +190,7 @@ class MergingIteratorTest {
 
       try (EngineSnapshot snapshot = engine.snapshot();
           InPlaceCursor cursor =
-              snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+              snapshot.inPlaceCursor(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
         cursor.hold();
         for (int row = 0; row < rows; row++) {
           assertThat(row % 600 == 0 ? cursor.seek(Numbers.longBytes(row)) : cursor.next()).isTrue();
@@ -226,7 +226,7 @@ class MergingIteratorTest {
     ReadOptions options = ReadOptions.DEFAULT.withEntries(rows);
     try (EngineSnapshot snapshot = engine.snapshot();
         InPlaceCursor cursor =
-            snapshot.inPlace(Cf.WRITE, Numbers.longBytes(0), Bytes.EMPTY, options)) {
+            snapshot.inPlaceCursor(Cf.WRITE, Numbers.longBytes(0), Bytes.EMPTY, options)) {
       afterSnapshot.run();
       cursor.hold();
       for (int row = 0; row < rows; row++) {
@@ -245,10 +245,10 @@ class MergingIteratorTest {
       engine.flush();
       int shown = 0;
       try (EngineSnapshot snapshot = engine.snapshot();
-          EntriesAhead ahead = new EntriesAhead();
+          LookAheadBatch ahead = new LookAheadBatch();
           MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
         while (merged.next()) {
-          shown += merged.lookAhead(ahead, EntriesAhead.MAX);
+          shown += merged.lookAhead(ahead, LookAheadBatch.MAX_ENTRIES);
         }
       }
       assertThat(shown).isBetween(1, 2 * entries);
@@ -266,7 +266,7 @@ class MergingIteratorTest {
       writeSmall(engine, random.ints(entries / 1000, 0, entries));
       int read = 0;
       try (EngineSnapshot snapshot = engine.snapshot();
-          EntriesAhead ahead = new EntriesAhead();
+          LookAheadBatch ahead = new LookAheadBatch();
           MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
         while (merged.next()) {
           int shown = merged.lookAhead(ahead, entries);
@@ -287,7 +287,7 @@ class MergingIteratorTest {
 
   private static @Nullable MergingIterator scanBlocks(
       EngineSnapshot snapshot, byte[] lower, byte[] upper, int skippedMax) {
-    try (InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
+    try (InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
       return ((NativeCursor) cursor).scanBlocks(lower, skippedMax);
     }
   }
@@ -390,7 +390,7 @@ class MergingIteratorTest {
       String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
     ReadOptions options = ReadOptions.DEFAULT.withEntries(1000);
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
-        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, options)) {
+        InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, lower, upper, options)) {
       cursor.hold();
       boolean valid = cursor.seekToFirst();
       assertThat(valid).as(at).isEqualTo(expected.seekToFirst());
@@ -413,8 +413,8 @@ class MergingIteratorTest {
       boolean validBefore,
       SplittableRandom random) {
     boolean valid = validBefore;
-    try (EntriesAhead ahead = new EntriesAhead()) {
-      int shown = merged.lookAhead(ahead, random.nextInt(1, EntriesAhead.MAX + 1));
+    try (LookAheadBatch ahead = new LookAheadBatch()) {
+      int shown = merged.lookAhead(ahead, random.nextInt(1, LookAheadBatch.MAX_ENTRIES + 1));
       int skipped = random.nextInt(shown + 1);
       byte[] before = key(merged.current());
       for (int i = 0; i < skipped; i++) {
@@ -423,7 +423,7 @@ class MergingIteratorTest {
         int length = ahead.keyLengths()[i];
         compare(at, key, length, ahead.values()[i], ahead.valueLengths()[i], expected);
         int shared = Arrays.mismatch(before, expected.key());
-        assertThat(ahead.shared()[i]).as(at).isEqualTo(shared);
+        assertThat(ahead.sharedPrefixLengths()[i]).as(at).isEqualTo(shared);
         before = expected.key();
         valid = expected.next();
       }
@@ -496,7 +496,7 @@ class MergingIteratorTest {
       assertThat(virtual.submit(() -> usesBlockReader(engine)).get()).isFalse();
       ReadOptions options = ReadOptions.DEFAULT.withEntries(1000);
       try (EngineSnapshot snapshot = engine.snapshot();
-          InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, options)) {
+          InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, options)) {
         cursor.hold();
         assertThat(cursor.seekToFirst() && cursor.next()).isTrue();
         assertThat(cursor.lookAhead(1)).as("read from blocks").isNotNull();
@@ -532,7 +532,7 @@ class MergingIteratorTest {
       for (int scan = 0; scan < 60; scan++) {
         try (EngineSnapshot snapshot = engine.snapshot();
             InPlaceCursor cursor =
-                snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+                snapshot.inPlaceCursor(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
           checkOneVersion(cursor);
         }
       }

@@ -189,7 +189,7 @@ public final class OperatorController {
     if (!operator.kind().isUrgent() && !isWithinStoreLimits(image, operator)) {
       return "store limit exceeded";
     }
-    if (splitKeys.isUsedUp() && operator.splitKeyBytes() > 0) {
+    if (splitKeys.isExhausted() && operator.splitKeyBytes() > 0) {
       return "too many split keys are pending";
     }
     return unsafeRemovalReason(image, region, operator);

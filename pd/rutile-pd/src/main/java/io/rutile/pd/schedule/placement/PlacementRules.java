@@ -261,7 +261,7 @@ public final class PlacementRules {
     // The section may have changed while the rules were off.
     if (rule != null && !(same && old.enablePlacementRules())) {
       change(
-          meta.limitedAbove(MetaKv.DOCUMENT_BYTES), draft -> draft.put(rule.withReplicationConfig(old, updated)));
+          meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES), draft -> draft.put(rule.withReplicationConfig(old, updated)));
     }
   }
 

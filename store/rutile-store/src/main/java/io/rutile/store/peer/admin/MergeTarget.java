@@ -49,7 +49,7 @@ final class MergeTarget {
 
   /** The target's size and max_ts do not cover the source's range yet. */
   void onApplied(AdminOutcome.Merged merged) {
-    FlightEvents.merge(replica.regionId(), merged.source().getId());
+    FlightEvents.recordMerge(replica.regionId(), merged.source().getId());
     long sourceId = merged.source().getId();
 
     splits.invalidateSize();

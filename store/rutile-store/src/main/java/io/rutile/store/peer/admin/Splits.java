@@ -299,7 +299,7 @@ public final class Splits {
   /** Creates the new regions' peers and, on the leader, reports the split to PD. */
   void onApplied(AdminOutcome.Split split, RegionImage previous) {
     int count = split.plan().regions().size();
-    FlightEvents.split(replica.regionId(), count);
+    FlightEvents.recordSplit(replica.regionId(), count);
     LOG.atInfo()
         .addKeyValue("region_id", replica.regionId())
         .addKeyValue("regions", count)

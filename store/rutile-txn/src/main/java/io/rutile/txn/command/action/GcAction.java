@@ -36,7 +36,7 @@ public final class GcAction {
     long deleted = 0;
     boolean changeSeen = false;
     long newestDelete = 0;
-    try (PrefixCursor writes = reader.versions()) {
+    try (PrefixCursor writes = reader.versionCursor()) {
       for (boolean valid = writes.seek(lower, encodedKey.length); valid; valid = writes.next()) {
         if (changes.sizeBytes() >= maxBytes) {
           return new Progress(scanned, deleted, false);

@@ -11,10 +11,10 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
 
-class MalformedRequestsTest {
+class MalformedRequestLogFilterTest {
   private final ManualClock clock = new ManualClock(0);
   private final List<String> lines = new ArrayList<>();
-  private final MalformedRequests filter = new MalformedRequests(clock, lines::add, null);
+  private final MalformedRequestLogFilter filter = new MalformedRequestLogFilter(clock, lines::add, null);
 
   @Test
   void logsOneThrottledLine() {
@@ -22,7 +22,7 @@ class MalformedRequestsTest {
       assertThat(filter.isLoggable(malformed())).isFalse();
     }
     assertThat(lines).containsExactly("rejected malformed gRPC request: cut off");
-    clock.advanceNanos(MalformedRequests.QUIET_NANOS);
+    clock.advanceNanos(MalformedRequestLogFilter.LOG_INTERVAL_NANOS);
     assertThat(filter.isLoggable(malformed())).isFalse();
     assertThat(lines)
         .hasSize(2)
@@ -37,7 +37,7 @@ class MalformedRequestsTest {
     assertThat(filter.isLoggable(bug)).isTrue();
     assertThat(filter.isLoggable(event(Status.INTERNAL.asRuntimeException()))).isTrue();
     assertThat(lines).isEmpty();
-    assertThat(new MalformedRequests(clock, lines::add, event -> false).isLoggable(bug)).isFalse();
+    assertThat(new MalformedRequestLogFilter(clock, lines::add, event -> false).isLoggable(bug)).isFalse();
   }
 
   private static LogRecord malformed() {

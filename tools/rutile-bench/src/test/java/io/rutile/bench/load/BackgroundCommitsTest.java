@@ -20,7 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class LateCommitsTest {
+class BackgroundCommitsTest {
   private final BlockingQueue<CommitRequest> commits = new LinkedBlockingQueue<>();
 
   /** Rejects the first commit on a stream, as a region does after a split. */
@@ -72,7 +72,7 @@ class LateCommitsTest {
       Routes routes = new SingleServer("127.0.0.1:" + store.getPort());
       LoadRun run = new LoadRun(result, config, routes, null, channels);
 
-      run.lateCommits().send(0, new byte[][] {{'a'}, {'b'}}, 5, 7);
+      run.backgroundCommits().send(0, new byte[][] {{'a'}, {'b'}}, 5, 7);
 
       CommitRequest first = commits.poll(1, TimeUnit.MINUTES);
       assertThat(first.getKeysCount()).isEqualTo(2);

@@ -12,12 +12,12 @@ import java.util.function.Supplier;
  * <p>Thread-safe, but call it only from threads that may block. A scan must not start another scan,
  * and must not wait for its client.
  */
-public final class Scans {
+public final class ScanLimiter {
   private static final Semaphore PERMITS = new Semaphore(2, true);
 
   private static final ScopedValue<Boolean> IN_RUN = ScopedValue.newInstance();
 
-  private Scans() {}
+  private ScanLimiter() {}
 
   public static <T> T call(Supplier<T> scan) {
     PERMITS.acquireUninterruptibly();
@@ -48,7 +48,7 @@ public final class Scans {
    * Runs {@code wait}, releasing the permit meanwhile if called within {@link #run}. The caller
    * must hold no scan results during the wait.
    */
-  public static void pause(Runnable wait) {
+  public static void runWithoutPermit(Runnable wait) {
     if (!IN_RUN.isBound()) {
       wait.run();
       return;
@@ -67,7 +67,7 @@ public final class Scans {
   }
 
   /** Takes a permit only if the request is {@code large}, so that small ones never queue. */
-  public static void runIf(boolean large, Runnable scan) {
+  public static void runLimitedIf(boolean large, Runnable scan) {
     if (large) {
       run(scan);
     } else {

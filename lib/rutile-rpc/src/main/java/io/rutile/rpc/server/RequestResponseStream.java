@@ -9,23 +9,23 @@ import java.util.function.Function;
  * A bidirectional stream in which each request gets one response, in order. A failed request ends
  * the stream. gRPC calls the methods one at a time.
  */
-public final class EachCall<Q, R> implements StreamObserver<Q> {
+public final class RequestResponseStream<Q, R> implements StreamObserver<Q> {
   private final StreamObserver<R> out;
-  private final Function<Q, R> call;
-  private final Function<RuntimeException, StatusRuntimeException> status;
+  private final Function<Q, R> handler;
+  private final Function<RuntimeException, StatusRuntimeException> toStatus;
   private final PacedRequests requests;
   private boolean ended;
 
   /**
-   * @param status maps a failure to its gRPC status
+   * @param toStatus maps a failure to its gRPC status
    */
-  public EachCall(
+  public RequestResponseStream(
       StreamObserver<R> out,
-      Function<Q, R> call,
-      Function<RuntimeException, StatusRuntimeException> status) {
+      Function<Q, R> handler,
+      Function<RuntimeException, StatusRuntimeException> toStatus) {
     this.out = out;
-    this.call = call;
-    this.status = status;
+    this.handler = handler;
+    this.toStatus = toStatus;
     this.requests = new PacedRequests((ServerCallStreamObserver<R>) out);
   }
 
@@ -35,11 +35,11 @@ public final class EachCall<Q, R> implements StreamObserver<Q> {
       return;
     }
     try {
-      out.onNext(call.apply(request));
+      out.onNext(handler.apply(request));
       requests.next();
     } catch (RuntimeException e) {
       ended = true;
-      out.onError(status.apply(e));
+      out.onError(toStatus.apply(e));
     }
   }
 

@@ -10,7 +10,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class CompactionReportsTest {
+class CompactionListenerTest {
   @TempDir Path directory;
 
   @Test

@@ -6,7 +6,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Reads a flag in whole seconds: a plain number, or a duration such as {@code 1h30m}. */
-public final class Seconds implements ITypeConverter<Integer> {
+public final class SecondsConverter implements ITypeConverter<Integer> {
   @Override
   public Integer convert(String text) {
     try {

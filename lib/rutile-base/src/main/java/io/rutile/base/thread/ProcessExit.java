@@ -11,10 +11,10 @@ import java.lang.invoke.MethodHandle;
  * blocked on entering the JVM. Stateless.
  */
 @SuppressWarnings("restricted") // One call into the C library.
-public final class ProcessEnd {
-  private ProcessEnd() {}
+public final class ProcessExit {
+  private ProcessExit() {}
 
-  public static void now(int status) {
+  public static void halt(int status) {
     try {
       MethodHandle exit =
           Linker.nativeLinker()

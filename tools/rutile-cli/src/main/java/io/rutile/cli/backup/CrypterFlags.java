@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import picocli.CommandLine.Option;
 
 /** The encryption flags of a backup. */
-final class StorageFlags {
+final class CrypterFlags {
   @Option(
       names = "--crypter.method",
       defaultValue = "plaintext",
@@ -26,7 +26,7 @@ final class StorageFlags {
   String key = "";
 
   /** The encryption flags of a log backup, named as in BR. */
-  static final class OfLog {
+  static final class LogFlags {
     @Option(
         names = "--log.crypter.method",
         defaultValue = "plaintext",
@@ -51,8 +51,8 @@ final class StorageFlags {
     return parse("--crypter", method, key);
   }
 
-  private static CipherInfo parse(String flags, String method, String key) {
-    EncryptionMethod chosen =
+  private static CipherInfo parse(String flagPrefix, String method, String key) {
+    EncryptionMethod encryption =
         switch (method) {
           case "plaintext" -> EncryptionMethod.PLAINTEXT;
           case "aes128-ctr" -> EncryptionMethod.AES128_CTR;
@@ -60,22 +60,22 @@ final class StorageFlags {
           case "aes256-ctr" -> EncryptionMethod.AES256_CTR;
           default ->
               throw new BackupException(
-                  flags + ".method must be plaintext, aes128-ctr, aes192-ctr or aes256-ctr");
+                  flagPrefix + ".method must be plaintext, aes128-ctr, aes192-ctr or aes256-ctr");
         };
     ByteString bytes;
     try {
       bytes = ByteString.copyFrom(HexFormat.of().parseHex(key));
     } catch (IllegalArgumentException e) {
-      throw new BackupException(flags + ".key must be in hexadecimal");
+      throw new BackupException(flagPrefix + ".key must be in hexadecimal");
     }
-    int wanted = FileCipher.keyBytes(chosen);
-    if (wanted == 0 && !bytes.isEmpty()) {
-      throw new BackupException(flags + ".key has no effect without " + flags + ".method");
+    int keyBytes = FileCipher.keyBytes(encryption);
+    if (keyBytes == 0 && !bytes.isEmpty()) {
+      throw new BackupException(flagPrefix + ".key has no effect without " + flagPrefix + ".method");
     }
-    if (bytes.size() != wanted) {
+    if (bytes.size() != keyBytes) {
       throw new BackupException(
-          flags + ".key must have " + 2 * wanted + " hexadecimal digits for " + method);
+          flagPrefix + ".key must have " + 2 * keyBytes + " hexadecimal digits for " + method);
     }
-    return CipherInfo.newBuilder().setCipherType(chosen).setCipherKey(bytes).build();
+    return CipherInfo.newBuilder().setCipherType(encryption).setCipherKey(bytes).build();
   }
 }

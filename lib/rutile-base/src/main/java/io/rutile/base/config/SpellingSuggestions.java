@@ -5,17 +5,17 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /** Suggests a correction for a misspelled word. */
-public final class Nearest {
-  private Nearest() {}
+public final class SpellingSuggestions {
+  private SpellingSuggestions() {}
 
   /** The candidate with the smallest edit distance, or null if none is close. */
-  public static @Nullable String to(String word, Collection<String> candidates) {
+  public static @Nullable String closestMatch(String word, Collection<String> candidates) {
     String nearest = null;
-    int fewest = Math.max(2, word.length() / 4) + 1;
+    int minDistance = Math.max(2, word.length() / 4) + 1;
     for (String candidate : candidates) {
-      int edits = edits(word, candidate);
-      if (edits < fewest) {
-        fewest = edits;
+      int distance = editDistance(word, candidate);
+      if (distance < minDistance) {
+        minDistance = distance;
         nearest = candidate;
       }
     }
@@ -23,7 +23,7 @@ public final class Nearest {
   }
 
   /** The Levenshtein distance. */
-  static int edits(String a, String b) {
+  static int editDistance(String a, String b) {
     int[] row = new int[b.length() + 1];
     Arrays.setAll(row, i -> i);
     for (int i = 1; i <= a.length(); i++) {

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * Estimates the heap that the leader needs to keep a stored value in parsed form. Every member
  * counts it, since any of them may become leader.
  */
-public final class ParsedCopies {
+public final class ParsedValueSize {
   // The prefixes below /pd/<cluster id> whose values the leader keeps parsed.
   public static final String CONFIG = "/config";
   public static final String STORES = "/raft/s/";
@@ -45,18 +45,18 @@ public final class ParsedCopies {
                   KEYSPACE_BARRIERS)
               + ")");
 
-  private static final int PREFIX_BYTES_MAX = 64;
+  private static final int MAX_PREFIX_BYTES = 64;
 
   private static final ByteString RESOURCE_GROUPS = ByteString.copyFromUtf8("resource_group/");
 
   /** The heap size of a resource group's token bucket and statistics. */
-  private static final int ACCOUNT_BYTES = 512;
+  private static final int RESOURCE_GROUP_BYTES = 512;
 
-  private ParsedCopies() {}
+  private ParsedValueSize() {}
 
   static long bytes(KeyValue pair) {
     if (pair.getKey().startsWith(RESOURCE_GROUPS)) {
-      return ACCOUNT_BYTES;
+      return RESOURCE_GROUP_BYTES;
     }
     return isParsed(pair.getKey()) ? (long) BYTES_PER_STORED_BYTE * pair.getValue().size() : 0;
   }
@@ -65,7 +65,7 @@ public final class ParsedCopies {
     if (!key.startsWith(PD)) {
       return key.equals(ACCESS_POLICY);
     }
-    String prefix = key.substring(0, Math.min(key.size(), PREFIX_BYTES_MAX)).toStringUtf8();
+    String prefix = key.substring(0, Math.min(key.size(), MAX_PREFIX_BYTES)).toStringUtf8();
     return PARSED.matcher(prefix).lookingAt();
   }
 }

@@ -1,7 +1,7 @@
 package io.rutile.bench.oltp;
 
 /** The sysbench scripts that a session can run. */
-enum Load {
+enum SysbenchWorkload {
   /** One autocommit read by primary key. */
   POINT_SELECT,
   /** Ten reads by primary key and four range queries. */

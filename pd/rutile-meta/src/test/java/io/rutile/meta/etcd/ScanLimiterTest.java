@@ -8,22 +8,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class ScansTest {
+class ScanLimiterTest {
   private final AtomicBoolean ran = new AtomicBoolean();
 
   @Test
   void aCancelledCallIsSkipped() {
     try (Context.CancellableContext call = Context.current().withCancellation()) {
       call.cancel(null);
-      call.run(() -> Scans.run(() -> ran.set(true)));
+      call.run(() -> ScanLimiter.run(() -> ran.set(true)));
     }
     assertThat(ran).isFalse();
   }
 
   @Test
   void aPausedScanHoldsNoPermit() {
-    Runnable takeBothPermits = () -> Scans.run(() -> Scans.run(() -> ran.set(true)));
-    Scans.run(() -> Scans.pause(takeBothPermits));
+    Runnable takeBothPermits = () -> ScanLimiter.run(() -> ScanLimiter.run(() -> ran.set(true)));
+    ScanLimiter.run(() -> ScanLimiter.runWithoutPermit(takeBothPermits));
     assertThat(ran).isTrue();
   }
 }

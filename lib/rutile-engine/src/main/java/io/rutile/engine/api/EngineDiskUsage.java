@@ -7,4 +7,4 @@ package io.rutile.engine.api;
  * @param unflushedBytes how much of that is only in memtables and write-ahead logs, and has yet to
  *     be flushed
  */
-public record DiskUse(long usedBytes, long unflushedBytes) {}
+public record EngineDiskUsage(long usedBytes, long unflushedBytes) {}

@@ -9,18 +9,18 @@ import io.rutile.base.threshold.Threshold;
  *
  * <p>Filled and owned by a cursor; valid until its next move other than {@link InPlaceCursor#skip}.
  */
-public final class EntriesAhead implements AutoCloseable {
+public final class LookAheadBatch implements AutoCloseable {
   /** The maximum number of entries in a batch. */
-  public static final int MAX = Threshold.of(8, 512);
+  public static final int MAX_ENTRIES = Threshold.of(8, 512);
 
   private final OffHeapBuffer keyBytes = new OffHeapBuffer();
-  private final long[] keys = new long[MAX];
-  private final int[] keyLengths = new int[MAX];
-  private final int[] shared = new int[MAX];
-  private final long[] values = new long[MAX];
-  private final int[] valueLengths = new int[MAX];
+  private final long[] keys = new long[MAX_ENTRIES];
+  private final int[] keyLengths = new int[MAX_ENTRIES];
+  private final int[] sharedPrefixLengths = new int[MAX_ENTRIES];
+  private final long[] values = new long[MAX_ENTRIES];
+  private final int[] valueLengths = new int[MAX_ENTRIES];
   private int size;
-  private int cut;
+  private int strippedBytes;
 
   /** Reserves space for copies of keys, discarding the previous ones. */
   public long reserveKeys(int bytes) {
@@ -31,10 +31,10 @@ public final class EntriesAhead implements AutoCloseable {
     return size;
   }
 
-  /** Sets the number of entries in the batch, and resets {@link #cutBytes}. */
-  public void show(int entries) {
+  /** Sets the number of entries in the batch, and resets {@link #strippedBytes}. */
+  public void setSize(int entries) {
     size = entries;
-    cut = 0;
+    strippedBytes = 0;
   }
 
   /** Addresses of the keys. */
@@ -50,8 +50,8 @@ public final class EntriesAhead implements AutoCloseable {
    * The length of each key's common prefix with the previous key. The first key is compared with
    * the cursor's current key.
    */
-  public int[] shared() {
-    return shared;
+  public int[] sharedPrefixLengths() {
+    return sharedPrefixLengths;
   }
 
   /** Addresses of the values. */
@@ -64,18 +64,18 @@ public final class EntriesAhead implements AutoCloseable {
   }
 
   /** Strips a common prefix of that length from all keys. */
-  public void cutKeys(int bytes) {
+  public void stripKeyPrefix(int bytes) {
     for (int i = 0; i < size; i++) {
       keys[i] += bytes;
       keyLengths[i] -= bytes;
-      shared[i] -= bytes;
+      sharedPrefixLengths[i] -= bytes;
     }
-    cut += bytes;
+    strippedBytes += bytes;
   }
 
-  /** The total length stripped by {@link #cutKeys}. */
-  public int cutBytes() {
-    return cut;
+  /** The total length stripped by {@link #stripKeyPrefix}. */
+  public int strippedBytes() {
+    return strippedBytes;
   }
 
   @Override

@@ -10,16 +10,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Waits for a server that is about to stop to release its port. */
-final class FreePort {
-  private static final Logger LOG = LoggerFactory.getLogger(FreePort.class);
+final class PortWaiter {
+  private static final Logger LOG = LoggerFactory.getLogger(PortWaiter.class);
   private static final long PAUSE_MILLIS = 50;
 
-  private FreePort() {}
+  private PortWaiter() {}
 
   /** Returns as soon as the URL's address can be bound. */
-  static void await(String url) throws InterruptedException {
+  static void awaitFree(String url) throws InterruptedException {
     HostPort address = HostPort.parse(url);
-    CountDownLatch never = new CountDownLatch(1);
+    CountDownLatch sleepLatch = new CountDownLatch(1);
     boolean warned = false;
     while (isTaken(address.host(), Math.max(0, address.port()))) {
       if (!warned) {
@@ -28,7 +28,7 @@ final class FreePort {
             .log("address is still in use; stop the old server so that this one can replace it");
         warned = true;
       }
-      never.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      sleepLatch.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

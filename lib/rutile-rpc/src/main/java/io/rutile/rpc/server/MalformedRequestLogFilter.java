@@ -18,17 +18,17 @@ import org.slf4j.LoggerFactory;
  * <p>gRPC parses a request before any interceptor sees it, so its log is the only place to observe
  * the failure. Thread-safe.
  */
-final class MalformedRequests implements Filter {
+final class MalformedRequestLogFilter implements Filter {
   /** The minimum interval between log lines. */
-  static final long QUIET_NANOS = 10_000_000_000L;
+  static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
   /**
    * Where gRPC logs handlers' exceptions. A strong reference keeps it from being garbage-collected.
    */
-  private static final Logger GRPC = Logger.getLogger("io.grpc.internal.SerializingExecutor");
+  private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
   private final Clock clock;
-  private final Consumer<String> line;
+  private final Consumer<String> logger;
   private final @Nullable Filter next;
   private boolean hasLogged;
   private long lastNanos;
@@ -37,18 +37,18 @@ final class MalformedRequests implements Filter {
   /**
    * @param next the filter for all other records, or null to let them pass
    */
-  MalformedRequests(Clock clock, Consumer<String> line, @Nullable Filter next) {
+  MalformedRequestLogFilter(Clock clock, Consumer<String> logger, @Nullable Filter next) {
     this.clock = clock;
-    this.line = line;
+    this.logger = logger;
     this.next = next;
   }
 
   /** Installs the filter on gRPC's logger. Idempotent. */
   static synchronized void install() {
-    Filter present = GRPC.getFilter();
-    if (!(present instanceof MalformedRequests)) {
-      org.slf4j.Logger log = LoggerFactory.getLogger(MalformedRequests.class);
-      GRPC.setFilter(new MalformedRequests(Clock.system(), log::warn, present));
+    Filter existing = GRPC_LOGGER.getFilter();
+    if (!(existing instanceof MalformedRequestLogFilter)) {
+      org.slf4j.Logger log = LoggerFactory.getLogger(MalformedRequestLogFilter.class);
+      GRPC_LOGGER.setFilter(new MalformedRequestLogFilter(Clock.system(), log::warn, existing));
     }
   }
 
@@ -64,12 +64,12 @@ final class MalformedRequests implements Filter {
 
   private synchronized void logThrottled(InvalidProtocolBufferException reason) {
     long now = clock.monotonicNanos();
-    if (hasLogged && now - lastNanos < QUIET_NANOS) {
+    if (hasLogged && now - lastNanos < LOG_INTERVAL_NANOS) {
       suppressed++;
       return;
     }
-    String others = suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)";
-    line.accept("rejected malformed gRPC request: " + reason.getMessage() + others);
+    String suffix = suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)";
+    logger.accept("rejected malformed gRPC request: " + reason.getMessage() + suffix);
     hasLogged = true;
     lastNanos = now;
     suppressed = 0;

@@ -14,29 +14,29 @@ import org.rocksdb.RocksDB;
 /**
  * Counts compactions and reports them to Flight Recorder. Called on RocksDB's background threads.
  */
-final class CompactionReports extends AbstractEventListener {
+final class CompactionListener extends AbstractEventListener {
   /** A CF and a compaction reason, which is RocksDB's name without its {@code k} prefix. */
-  record Cause(String family, String reason) {}
+  record CountKey(String cfName, String reason) {}
 
-  private final Map<Cause, LongAdder> counts = new ConcurrentHashMap<>();
+  private final Map<CountKey, LongAdder> counts = new ConcurrentHashMap<>();
 
-  CompactionReports() {
+  CompactionListener() {
     super(EnabledEventCallback.ON_COMPACTION_COMPLETED);
   }
 
   /** The number of compactions so far. */
-  Map<Cause, LongAdder> counts() {
+  Map<CountKey, LongAdder> counts() {
     return counts;
   }
 
   @Override
   public void onCompactionCompleted(RocksDB database, CompactionJobInfo job) {
-    String family = new String(job.columnFamilyName(), StandardCharsets.UTF_8);
+    String cfName = new String(job.columnFamilyName(), StandardCharsets.UTF_8);
     String reason = job.compactionReason().name().replaceFirst("^k", "");
-    counts.computeIfAbsent(new Cause(family, reason), ignored -> new LongAdder()).increment();
+    counts.computeIfAbsent(new CountKey(cfName, reason), ignored -> new LongAdder()).increment();
     try (CompactionJobStats stats = job.stats()) {
-      FlightEvents.compaction(
-          family,
+      FlightEvents.recordCompaction(
+          cfName,
           job.baseInputLevel(),
           job.outputLevel(),
           TimeUnit.MICROSECONDS.toNanos(stats.elapsedMicros()),

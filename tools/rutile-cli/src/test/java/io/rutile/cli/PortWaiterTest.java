@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class FreePortTest {
+class PortWaiterTest {
   @Test
   void theNewServerWaitsForTheOldOneToStop() throws Exception {
     CompletableFuture<Boolean> free = new CompletableFuture<>();
@@ -17,7 +17,7 @@ class FreePortTest {
       Thread.ofVirtual()
           .start(() -> {
             try {
-              FreePort.await(url);
+              PortWaiter.awaitFree(url);
               free.complete(old.isClosed());
             } catch (InterruptedException e) {
               free.completeExceptionally(e);

@@ -10,8 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** A cluster under measurement, with the process IDs of its stores if they are known. */
-record Contender(String name, Database database, Sessions sessions, List<Long> storePids) {
-  private static final String ALLOCATED = "jvm_memory_allocated_bytes_total ";
+record ClusterUnderTest(String name, Database database, Sessions sessions, List<Long> storePids) {
+  private static final String ALLOCATED_BYTES_METRIC = "jvm_memory_allocated_bytes_total ";
 
   /** One measurement. */
   record Round(double perSecond, Cost perTransaction) {}
@@ -20,7 +20,7 @@ record Contender(String name, Database database, Sessions sessions, List<Long> s
    * Runs and measures one round. The metrics are fetched outside the measured interval, since
    * fetching them costs CPU too.
    */
-  Round measure(Load load, long nanos, int rate) {
+  Round measure(SysbenchWorkload load, long nanos, int rate) {
     double allocatedBefore = allocatedBytes();
     Cost before = Cost.of(storePids).withAllocatedBytes(allocatedBefore);
     long start = Clock.system().monotonicNanos();
@@ -33,7 +33,7 @@ record Contender(String name, Database database, Sessions sessions, List<Long> s
   private double allocatedBytes() {
     List<Store> stores = storePids.isEmpty() ? List.of() : database.stores();
     return stores.stream()
-        .mapToDouble(Contender::allocatedBytes)
+        .mapToDouble(ClusterUnderTest::allocatedBytes)
         .reduce(Double::sum)
         .orElse(Double.NaN);
   }
@@ -44,9 +44,9 @@ record Contender(String name, Database database, Sessions sessions, List<Long> s
           URI.create("http://" + store.getStatusAddress() + "/metrics").toURL().openConnection();
       metrics.setConnectTimeout((int) Database.TIMEOUT.toMillis());
       metrics.setReadTimeout((int) Database.TIMEOUT.toMillis());
-      try (InputStream page = metrics.getInputStream()) {
-        return Cost.field(
-            new String(page.readAllBytes(), StandardCharsets.UTF_8).lines().toList(), ALLOCATED);
+      try (InputStream body = metrics.getInputStream()) {
+        return Cost.parseField(
+            new String(body.readAllBytes(), StandardCharsets.UTF_8).lines().toList(), ALLOCATED_BYTES_METRIC);
       }
     } catch (IOException e) {
       return Double.NaN;

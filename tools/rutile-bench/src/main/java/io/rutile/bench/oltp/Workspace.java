@@ -12,14 +12,14 @@ import java.util.List;
  * A temporary directory and the servers that use it. Both are also removed when a signal ends the
  * JVM.
  */
-final class Scratch implements AutoCloseable {
+final class Workspace implements AutoCloseable {
   private final Path directory;
-  private final List<Runnable> stops = new ArrayList<>();
-  private final Thread onSignal = Thread.ofPlatform().unstarted(this::remove);
+  private final List<Runnable> stopActions = new ArrayList<>();
+  private final Thread shutdownHook = Thread.ofPlatform().unstarted(this::cleanUp);
 
-  Scratch(String prefix) throws IOException {
+  Workspace(String prefix) throws IOException {
     directory = TempDirectory.create(prefix);
-    Runtime.getRuntime().addShutdownHook(onSignal);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
   /** Starts a cluster, without waiting for its servers to be ready. */
@@ -29,19 +29,19 @@ final class Scratch implements AutoCloseable {
     LocalCluster cluster =
         new LocalCluster(
             distribution, directory.resolve("at" + firstPort), firstPort, stores, options);
-    stops.add(cluster::close);
+    stopActions.add(cluster::close);
     cluster.start();
     return cluster;
   }
 
   synchronized Process startEchoStore() throws IOException {
     Process echo = EchoStore.spawn(directory.resolve("floor.log"));
-    stops.add(() -> echo.destroyForcibly().onExit().join());
+    stopActions.add(() -> echo.destroyForcibly().onExit().join());
     return echo;
   }
 
-  private synchronized void remove() {
-    stops.forEach(Runnable::run);
+  private synchronized void cleanUp() {
+    stopActions.forEach(Runnable::run);
     if (Files.exists(directory)) {
       Directories.delete(directory);
     }
@@ -49,7 +49,7 @@ final class Scratch implements AutoCloseable {
 
   @Override
   public void close() {
-    remove();
-    Runtime.getRuntime().removeShutdownHook(onSignal);
+    cleanUp();
+    Runtime.getRuntime().removeShutdownHook(shutdownHook);
   }
 }

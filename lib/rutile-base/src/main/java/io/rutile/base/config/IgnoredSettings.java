@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /** Collects the settings in a file that have no effect, to report them in one line per reason. */
-final class Notices {
+final class IgnoredSettings {
   private final Map<String, List<String>> keysByReason = new LinkedHashMap<>();
 
   void add(String key, String reason) {
-    keysByReason.computeIfAbsent(reason, none -> new ArrayList<>()).add(key);
+    keysByReason.computeIfAbsent(reason, ignored -> new ArrayList<>()).add(key);
   }
 
   List<String> lines(String source) {

@@ -13,12 +13,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * benchmark resolves no locks, so a leftover lock would block every later use of its key.
  * Thread-safe.
  */
-final class LateCommits {
+final class BackgroundCommits {
   /**
    * The first slot number in request IDs that denotes a background commit rather than a lane's
    * slot.
    */
-  static final int FIRST_NUMBER = 1 << 15;
+  static final int FIRST_SLOT = 1 << 15;
 
   private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}
 
@@ -28,7 +28,7 @@ final class LateCommits {
   private final AtomicInteger sent = new AtomicInteger();
   private final Map<Long, InFlight> inFlight = new ConcurrentHashMap<>();
 
-  LateCommits(LoadRun run) {
+  BackgroundCommits(LoadRun run) {
     this.run = run;
   }
 
@@ -37,28 +37,28 @@ final class LateCommits {
     if (keys.length == 0) {
       return;
     }
-    Destination destination = run.routes().of(keys[0]);
+    Destination destination = run.routes().lookup(keys[0]);
     if (destination == null) {
-      run.afterLocating(keys[0], () -> send(lane, keys, startTs, commitTs));
+      run.retryAfterLocating(keys[0], () -> send(lane, keys, startTs, commitTs));
       return;
     }
-    byte[][] here = destination.keysWithin(keys);
+    byte[][] regionKeys = destination.keysWithin(keys);
     long id =
-        BatchStream.id(lane, FIRST_NUMBER + Math.floorMod(sent.getAndIncrement(), FIRST_NUMBER));
+        BatchStream.id(lane, FIRST_SLOT + Math.floorMod(sent.getAndIncrement(), FIRST_SLOT));
     BatchStream stream = run.stream(destination.address(), lane);
-    inFlight.put(id, new InFlight(new Commit(lane, here, startTs, commitTs), destination, stream));
-    Request commit = run.commands().commit(here, destination.route().context(), startTs, commitTs);
+    inFlight.put(id, new InFlight(new Commit(lane, regionKeys, startTs, commitTs), destination, stream));
+    Request commit = run.commands().commit(regionKeys, destination.route().context(), startTs, commitTs);
     stream.send(List.of(commit), List.of(id));
-    send(lane, Arrays.copyOfRange(keys, here.length, keys.length), startTs, commitTs);
+    send(lane, Arrays.copyOfRange(keys, regionKeys.length, keys.length), startTs, commitTs);
   }
 
   void onResponse(long id, Response response) {
     InFlight request = inFlight.remove(id);
-    Commands.Verdict verdict = run.commands().classify(response);
-    if (verdict == Commands.Verdict.REROUTE && request != null) {
-      run.afterRegionError(request.destination, response, () -> send(request.commit), () -> {});
-    } else if (verdict != Commands.Verdict.DONE) {
-      run.measurement().failed();
+    Commands.Outcome outcome = run.commands().classify(response);
+    if (outcome == Commands.Outcome.REROUTE && request != null) {
+      run.retryAfterRegionError(request.destination, response, () -> send(request.commit), () -> {});
+    } else if (outcome != Commands.Outcome.DONE) {
+      run.measurement().recordError();
     }
   }
 
@@ -66,9 +66,9 @@ final class LateCommits {
   void recoverFrom(BatchStream broken) {
     inFlight.forEach((id, request) -> {
       if (request.stream == broken && inFlight.remove(id, request)) {
-        run.measurement().retried();
+        run.measurement().recordRetry();
         run.routes().onUnreachable(request.destination);
-        run.afterFailure(() -> send(request.commit));
+        run.retryAfterBackoff(() -> send(request.commit));
       }
     });
   }

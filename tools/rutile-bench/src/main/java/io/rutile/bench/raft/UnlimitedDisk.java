@@ -3,7 +3,7 @@ package io.rutile.bench.raft;
 import io.rutile.store.disk.DiskSpace;
 
 /** A disk that never fills, so that the benchmark does not depend on the machine's free space. */
-final class AmpleDisk implements DiskSpace {
+final class UnlimitedDisk implements DiskSpace {
   @Override
   public long capacityBytes() {
     return 1L << 40;

@@ -17,11 +17,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
 /** Subcommands that edit the Raft state of a stopped store, bypassing consensus. */
-final class SurgeryCommands {
-  private SurgeryCommands() {}
+final class RecoveryCommands {
+  private RecoveryCommands() {}
 
   /** The region selection. Exactly one of the two flags is required. */
-  static final class Regions {
+  static final class RegionSelection {
     @Option(
         names = {"-r", "--regions"},
         split = ",",
@@ -33,7 +33,7 @@ final class SurgeryCommands {
     boolean all;
 
     /** Returns the selected region IDs, or null if all regions are selected. */
-    @Nullable Set<Long> chosen() {
+    @Nullable Set<Long> selectedIds() {
       return all ? null : ids;
     }
   }
@@ -68,7 +68,7 @@ final class SurgeryCommands {
     Set<Long> stores;
 
     @ArgGroup(multiplicity = "1")
-    Regions regions = new Regions();
+    RegionSelection regions = new RegionSelection();
 
     @Option(
         names = "--promote-learner",
@@ -78,21 +78,21 @@ final class SurgeryCommands {
     @Override
     public Integer call() {
       TikvCtlCommand ctl = parent.ctl;
-      return ctl.withStore(store -> {
+      return ctl.withLocalStore(store -> {
         StoreSurgery surgery = new StoreSurgery(store.records());
         List<StoreSurgery.Change> changes =
-            surgery.removeFailedStores(stores, regions.chosen(), promoteLearner);
+            surgery.removeFailedStores(stores, regions.selectedIds(), promoteLearner);
         for (StoreSurgery.Change change : changes) {
           ctl.print(
               "region "
                   + change.regionId()
                   + ": "
-                  + text(change.before())
+                  + formatPeers(change.before())
                   + " -> "
-                  + text(change.after()));
+                  + formatPeers(change.after()));
         }
         ctl.print("removed the failed stores from " + changes.size() + " regions");
-        for (long id : surgery.unappliedMemberChanges(regions.chosen())) {
+        for (long id : surgery.unappliedMemberChanges(regions.selectedIds())) {
           ctl.print(
               "warning: the Raft log of region "
                   + id
@@ -102,7 +102,7 @@ final class SurgeryCommands {
       });
     }
 
-    private static String text(List<Peer> peers) {
+    private static String formatPeers(List<Peer> peers) {
       return peers.stream()
           .map(peer -> peer.getId() + "@" + peer.getStoreId() + " " + peer.getRole())
           .collect(Collectors.joining(", ", "[", "]"));
@@ -118,14 +118,14 @@ final class SurgeryCommands {
     @ParentCommand UnsafeRecover parent;
 
     @ArgGroup(multiplicity = "1")
-    Regions regions = new Regions();
+    RegionSelection regions = new RegionSelection();
 
     @Override
     public Integer call() {
-      return parent.ctl.withStore(store -> {
-        List<Long> cut = new StoreSurgery(store.records()).dropUnappliedLog(regions.chosen());
-        cut.forEach(id -> parent.ctl.print("region " + id + ": no unapplied Raft log entries"));
-        parent.ctl.print("dropped the unapplied Raft log entries of " + cut.size() + " regions");
+      return parent.ctl.withLocalStore(store -> {
+        List<Long> regionIds = new StoreSurgery(store.records()).dropUnappliedLog(regions.selectedIds());
+        regionIds.forEach(id -> parent.ctl.print("region " + id + ": no unapplied Raft log entries"));
+        parent.ctl.print("dropped the unapplied Raft log entries of " + regionIds.size() + " regions");
       });
     }
   }
@@ -169,16 +169,16 @@ final class SurgeryCommands {
     @Override
     public Integer call() {
       List<String> pd = confirmation.pd;
-      List<Region> known =
+      List<Region> pdRegions =
           pd == null
               ? List.of()
               : ctl.withPd(pd, client -> ids.stream().map(id -> regionOf(client, id)).toList());
-      return ctl.withStore(store -> {
+      return ctl.withLocalStore(store -> {
         StoreSurgery surgery = new StoreSurgery(store.records());
         if (pd == null) {
           surgery.tombstoneByForce(ids);
         } else {
-          surgery.tombstone(known);
+          surgery.tombstone(pdRegions);
         }
         ctl.print("set " + ids.size() + " regions to tombstone");
       });
@@ -218,9 +218,9 @@ final class SurgeryCommands {
 
     @Override
     public Integer call() {
-      return ctl.withStore(store -> {
+      return ctl.withLocalStore(store -> {
         long storeId = store.records().ident().getStoreId();
-        Region replacement = ctl.withPd(pd, client -> successor(client, storeId));
+        Region replacement = ctl.withPd(pd, client -> newReplacementRegion(client, storeId));
         new StoreSurgery(store.records()).recreate(replacement);
         ctl.print(
             "created region "
@@ -232,7 +232,7 @@ final class SurgeryCommands {
       });
     }
 
-    private Region successor(PdClient client, long storeId) {
+    private Region newReplacementRegion(PdClient client, long storeId) {
       Region lost = regionOf(client, id);
       Region.Builder replacement =
           lost.toBuilder()
