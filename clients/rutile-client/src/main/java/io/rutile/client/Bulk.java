@@ -146,7 +146,10 @@ public final class Bulk {
       // Each round has its own snapshot, so GC never overtakes it.
       WriteRound round = new WriteRound();
       for (KeyValue entry :
-          (raw ? db.raw() : db.snapshot()).scan(remaining).keysOnly().limit(WriteRound.MAX_ENTRIES)) {
+          (raw ? db.raw() : db.snapshot())
+              .scan(remaining)
+              .keysOnly()
+              .limit(WriteRound.MAX_ENTRIES)) {
         round.add(entry);
         remaining = remaining.after(entry.key());
         if (round.isFull()) {

@@ -54,7 +54,8 @@ record Calls(Executor executor) {
   }
 
   /**
-   * Applies {@code mapper} to the result on the executor, so {@code mapper} may be application code.
+   * Applies {@code mapper} to the result on the executor, so {@code mapper} may be application
+   * code.
    */
   <T, R> CompletableFuture<R> async(CompletableFuture<T> request, Function<T, R> mapper) {
     return request.handleAsync(

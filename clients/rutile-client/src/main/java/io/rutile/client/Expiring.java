@@ -196,7 +196,9 @@ public final class Expiring {
     long nowMillis = nowMillis(txn);
     int deleted = 0;
     for (Map.Entry<Bytes, Bytes> entry : latest.entrySet()) {
-      if (ExpiringValue.parse(entry.getValue()).filter(s -> s.deadlineMillis() <= nowMillis).isPresent()) {
+      if (ExpiringValue.parse(entry.getValue())
+          .filter(s -> s.deadlineMillis() <= nowMillis)
+          .isPresent()) {
         delete(txn, entry.getKey());
         deleted++;
       }

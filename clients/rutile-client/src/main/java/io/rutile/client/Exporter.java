@@ -68,7 +68,9 @@ final class Exporter {
       return toDevice(file);
     }
     Path target = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath();
-    return checkpoint.isPresent() ? exportWithCheckpoint(target, checkpoint.get()) : exportWithoutCheckpoint(target);
+    return checkpoint.isPresent()
+        ? exportWithCheckpoint(target, checkpoint.get())
+        : exportWithoutCheckpoint(target);
   }
 
   /** Writes directly to a pipe or device, which must not be replaced by a regular file. */
@@ -98,7 +100,8 @@ final class Exporter {
     }
   }
 
-  private Bulk.Export exportWithCheckpoint(Path target, Checkpoint checkpointFile) throws IOException {
+  private Bulk.Export exportWithCheckpoint(Path target, Checkpoint checkpointFile)
+      throws IOException {
     if (checkpointFile.file().toAbsolutePath().normalize().equals(target.normalize())) {
       throw new IllegalArgumentException("the checkpoint and the export must be different files");
     }

@@ -28,7 +28,10 @@ final class Importer {
    * @param failure why the next line could not be read
    */
   private record ParsedLines(
-      WriteRound round, List<Long> lineNumbers, Checkpoint.State end, @Nullable Exception failure) {}
+      WriteRound round,
+      List<Long> lineNumbers,
+      Checkpoint.State end,
+      @Nullable Exception failure) {}
 
   private final Bulk bulk;
   private final LineReader input;

@@ -72,9 +72,12 @@ final class PageRequest {
       byte[] last = entries.get(size - 1).key().array();
       forwardToken =
           Optional.of(
-              descending ? encode(DESCENDING, last) : encode(ASCENDING, io.rutile.base.bytes.Bytes.next(last)));
+              descending
+                  ? encode(DESCENDING, last)
+                  : encode(ASCENDING, io.rutile.base.bytes.Bytes.next(last)));
     }
-    Optional<String> backwardToken = Optional.ofNullable(boundary).map(key -> encode(descending ? ASCENDING : DESCENDING, key));
+    Optional<String> backwardToken =
+        Optional.ofNullable(boundary).map(key -> encode(descending ? ASCENDING : DESCENDING, key));
     if (descending == scan.reverse()) {
       return new Page(entries, forwardToken, backwardToken);
     }

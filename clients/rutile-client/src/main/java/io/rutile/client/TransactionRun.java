@@ -114,7 +114,9 @@ final class TransactionRun {
       return false; // The body committed this transaction, so the failure comes from another one.
     }
     return failure instanceof ConflictException
-        || (failure instanceof UnavailableException && current != null && current.isResolvedAsAborted());
+        || (failure instanceof UnavailableException
+            && current != null
+            && current.isResolvedAsAborted());
   }
 
   /**

@@ -74,7 +74,12 @@ public final class DashboardFiles {
   private static HttpResponse home(Map<String, String> links) {
     StringBuilder items = new StringBuilder();
     links.forEach((path, title) ->
-        items.append("<li><a href=\"").append(path).append("\">").append(title).append("</a></li>"));
+        items
+            .append("<li><a href=\"")
+            .append(path)
+            .append("\">")
+            .append(title)
+            .append("</a></li>"));
     String page = new String(read("home.html"), StandardCharsets.UTF_8);
     return HttpResponse.html(200, page.replace("<!-- links -->", items));
   }

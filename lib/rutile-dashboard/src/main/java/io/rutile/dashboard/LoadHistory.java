@@ -82,8 +82,8 @@ public final class LoadHistory {
   }
 
   /**
-   * Returns the points of the last {@code spanMinutes} minutes, oldest first, ending with the newest
-   * sample.
+   * Returns the points of the last {@code spanMinutes} minutes, oldest first, ending with the
+   * newest sample.
    */
   public synchronized List<LoadPoint> lastMinutes(long spanMinutes, long nowMillis) {
     long recentFromMillis =
@@ -99,7 +99,8 @@ public final class LoadHistory {
 
   /** Serves the history as JSON. The {@code minutes} query parameter selects the time span. */
   public HttpResponse serve(HttpRequest request, long nowMillis) {
-    long spanMinutes = Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);
+    long spanMinutes =
+        Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);
     return DashboardJson.response(lastMinutes(spanMinutes, nowMillis));
   }
 }

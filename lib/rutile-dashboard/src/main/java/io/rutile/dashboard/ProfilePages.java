@@ -57,7 +57,8 @@ public final class ProfilePages implements AutoCloseable {
     Format requestedFormat = format(request, format);
     long durationSeconds = request.longQueryParameter("seconds", seconds);
     ProfileReport report = take(request, requestedEvent, durationSeconds);
-    String title = Texts.format("%s: %s, %d s", requestedEvent.title(), serverName.get(), durationSeconds);
+    String title =
+        Texts.format("%s: %s, %d s", requestedEvent.title(), serverName.get(), durationSeconds);
     return switch (requestedFormat) {
       case HTML ->
           HttpResponse.bytes(200, "text/html; charset=utf-8", report.flameGraph(title))

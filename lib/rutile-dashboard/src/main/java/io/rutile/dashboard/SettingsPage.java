@@ -27,7 +27,9 @@ public final class SettingsPage {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("key", item.key());
         json.put("value", toDisplayString(value));
-        json.put("default", item.defaultValue() == null ? null : toDisplayString(defaults.get(item.key())));
+        json.put(
+            "default",
+            item.defaultValue() == null ? null : toDisplayString(defaults.get(item.key())));
         json.put("about", item.about());
         json.put("allowed", item.allowed());
         json.put("online", item.online());

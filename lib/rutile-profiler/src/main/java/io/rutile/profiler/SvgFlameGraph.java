@@ -73,14 +73,19 @@ final class SvgFlameGraph {
         .append(format(" (%.2f%%)", 100.0 * frame.count / Math.max(1, total)))
         .append("</title>")
         .append(
-            format("<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\"", x, y, width, ROW_HEIGHT - 1))
+            format(
+                "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\"",
+                x, y, width, ROW_HEIGHT - 1))
         .append(" fill=\"")
         .append(color(name))
         .append("\" rx=\"2\"/>");
     int maxChars = (int) ((width - 6) / CHAR_WIDTH);
     if (maxChars >= 3) {
       String shortLabel = label.length() <= maxChars ? label : label.replaceFirst("^(\\w+/)+", "");
-      String text = shortLabel.length() <= maxChars ? shortLabel : shortLabel.substring(0, maxChars - 1) + "…";
+      String text =
+          shortLabel.length() <= maxChars
+              ? shortLabel
+              : shortLabel.substring(0, maxChars - 1) + "…";
       frames
           .append(format("<text x=\"%.1f\" y=\"%d\">", x + 3, y + 13))
           .append(escaped(text))

@@ -9,9 +9,9 @@ import java.util.List;
  * The bootstrap configuration of a member that has nothing on disk.
  *
  * @param members the initial members and their addresses
- * @param initialMember whether this member is one of the initial members, which all start from the same
- *     configuration. Otherwise it was added to a running group, has no vote yet, and gets its state
- *     from the leader
+ * @param initialMember whether this member is one of the initial members, which all start from the
+ *     same configuration. Otherwise it was added to a running group, has no vote yet, and gets its
+ *     state from the leader
  */
 public record Bootstrap(List<MemberRecord> members, boolean initialMember) {
   /** The index of the snapshot that the initial members start from. */

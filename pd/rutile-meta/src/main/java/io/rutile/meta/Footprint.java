@@ -43,7 +43,8 @@ public record Footprint(
             || key.startsWith(TOPOLOGY)
             || key.startsWith(GAPS);
     long data = (long) key.size() + newest.getValue().size();
-    return new Footprint(totalBytes, live, essential ? live : 0, data, ParsedValueSize.bytes(newest));
+    return new Footprint(
+        totalBytes, live, essential ? live : 0, data, ParsedValueSize.bytes(newest));
   }
 
   /**

@@ -43,7 +43,8 @@ public final class ForceNewCluster {
   private final MetaMachine machine;
   private final MetaLog log;
 
-  private ForceNewCluster(MetaStoreOptions options, MetaSnapshot base, SnapshotStore snapshotStore) {
+  private ForceNewCluster(
+      MetaStoreOptions options, MetaSnapshot base, SnapshotStore snapshotStore) {
     this.options = options;
     this.machine = new MetaMachine(options.clock(), base);
     this.log = new MetaLog(options.log(), base, snapshotStore);

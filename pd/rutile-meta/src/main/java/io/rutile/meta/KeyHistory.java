@@ -25,7 +25,9 @@ final class KeyHistory {
   private final long bytes;
 
   private KeyHistory(KeyValue[] versions) {
-    this(versions, KEY_OVERHEAD_BYTES + Arrays.stream(versions).mapToLong(KeyHistory::heapBytes).sum());
+    this(
+        versions,
+        KEY_OVERHEAD_BYTES + Arrays.stream(versions).mapToLong(KeyHistory::heapBytes).sum());
   }
 
   private KeyHistory(KeyValue[] versions, long bytes) {
@@ -133,6 +135,8 @@ final class KeyHistory {
     if (firstKept == versions.length) {
       return null;
     }
-    return firstKept == 0 ? this : new KeyHistory(Arrays.copyOfRange(versions, firstKept, versions.length));
+    return firstKept == 0
+        ? this
+        : new KeyHistory(Arrays.copyOfRange(versions, firstKept, versions.length));
   }
 }

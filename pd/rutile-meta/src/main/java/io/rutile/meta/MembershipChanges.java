@@ -54,7 +54,8 @@ final class MembershipChanges {
 
   /** Adds or removes a member. Always completes {@code done}. */
   void change(MemberRecord record, CompletableFuture<Object> done) {
-    MetaStoreException error = record.getRemoved() ? checkRemoval(record.getId()) : checkAddition(record);
+    MetaStoreException error =
+        record.getRemoved() ? checkRemoval(record.getId()) : checkAddition(record);
     if (error != null) {
       done.completeExceptionally(error);
       return;

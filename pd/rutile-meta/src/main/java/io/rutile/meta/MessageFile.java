@@ -111,7 +111,8 @@ public final class MessageFile<M extends MessageLite> {
 
   /** Durably renames a synced file over this one. */
   void replaceWith(Path replacement) throws IOException {
-    Files.move(replacement, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        replacement, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     Directories.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 

@@ -137,7 +137,8 @@ final class MvccState {
       } else if (compactedHistory != entry.getValue()) {
         histories.put(entry.getKey(), compactedHistory);
       }
-      remaining = compactedHistory == null ? remaining : remaining.plus(compactedHistory.footprint());
+      remaining =
+          compactedHistory == null ? remaining : remaining.plus(compactedHistory.footprint());
     }
     footprint = remaining;
   }
@@ -255,7 +256,8 @@ final class MvccState {
       List<Event> events = new ArrayList<>();
       while (next < versions.size() && versions.get(next).getModRevision() == atRevision) {
         KeyValue version = versions.get(next++);
-        events.add(event(version, spec.previousValues() ? get(version.getKey(), atRevision - 1) : null));
+        events.add(
+            event(version, spec.previousValues() ? get(version.getKey(), atRevision - 1) : null));
       }
       if (spec.previousValues() && atRevision < compactRevision) {
         return false;

@@ -101,7 +101,8 @@ public final class RaftMetaStore implements MetaStore {
     return propose(command, 0, responseType);
   }
 
-  private <T> CompletionStage<T> propose(MetaCommand.Builder command, long term, Class<T> responseType) {
+  private <T> CompletionStage<T> propose(
+      MetaCommand.Builder command, long term, Class<T> responseType) {
     CompletableFuture<Object> done = new CompletableFuture<>();
     loop.offer(new MetaTask.Propose(command, term, done));
     return done.thenApply(responseType::cast);

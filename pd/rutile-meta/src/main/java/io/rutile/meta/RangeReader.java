@@ -17,8 +17,10 @@ final class RangeReader {
    * @param readRevision the revision to read at
    * @param headerRevision the revision to report in the response header
    */
-  static RangeResponse read(MvccState state, RangeRequest request, long readRevision, long headerRevision) {
-    RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(MvccState.header(headerRevision));
+  static RangeResponse read(
+      MvccState state, RangeRequest request, long readRevision, long headerRevision) {
+    RangeResponse.Builder response =
+        RangeResponse.newBuilder().setHeader(MvccState.header(headerRevision));
     List<KeyValue> pairs = new ArrayList<>();
     state.forEach(request.getKey(), request.getRangeEnd(), readRevision, pairs::add);
     response.setCount(pairs.size());

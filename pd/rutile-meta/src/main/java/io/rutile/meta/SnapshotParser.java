@@ -13,9 +13,9 @@ import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.io.IOException;
 
 /**
- * Parses a snapshot one version at a time, converting each to its {@linkplain KeyHistory#withChunkedBytes
- * packed} form. With the generated parser, large values could take twice their size until all were
- * read.
+ * Parses a snapshot one version at a time, converting each to its {@linkplain
+ * KeyHistory#withChunkedBytes packed} form. With the generated parser, large values could take
+ * twice their size until all were read.
  */
 final class SnapshotParser extends AbstractParser<MetaSnapshot> {
   @Override
@@ -25,7 +25,9 @@ final class SnapshotParser extends AbstractParser<MetaSnapshot> {
     try {
       ByteString otherFields =
           readEach(
-              in, MetaSnapshot.HISTORIES_FIELD_NUMBER, () -> snapshot.addHistories(readHistory(in)));
+              in,
+              MetaSnapshot.HISTORIES_FIELD_NUMBER,
+              () -> snapshot.addHistories(readHistory(in)));
       return snapshot.mergeFrom(otherFields).build();
     } catch (IOException e) {
       throw new InvalidProtocolBufferException(e);

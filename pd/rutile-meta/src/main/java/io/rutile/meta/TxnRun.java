@@ -185,7 +185,8 @@ final class TxnRun {
     RangeResponse response = RangeReader.read(state, range, readRevision, revision);
     readBytes +=
         response.getSerializedSize()
-            + (long) response.getKvsCount() * (KeyHistory.KEY_OVERHEAD_BYTES + KeyHistory.VERSION_OVERHEAD_BYTES);
+            + (long) response.getKvsCount()
+                * (KeyHistory.KEY_OVERHEAD_BYTES + KeyHistory.VERSION_OVERHEAD_BYTES);
     return response;
   }
 
@@ -203,7 +204,8 @@ final class TxnRun {
 
   private PutResponse put(PutRequest put) {
     @Nullable KeyValue old = state.get(put.getKey(), revision);
-    KeyValue pair = state.withStoredKey(KeyHistory.withChunkedBytes(newVersion(put, old, revision)));
+    KeyValue pair =
+        state.withStoredKey(KeyHistory.withChunkedBytes(newVersion(put, old, revision)));
     state.append(pair);
     if (pair.getLease() != 0) {
       state.leases().attach(pair.getKey(), pair.getLease());

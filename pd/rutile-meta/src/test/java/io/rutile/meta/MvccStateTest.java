@@ -153,11 +153,15 @@ class MvccStateTest {
     put("a", "x".repeat(1000));
     long second = put("a", "x".repeat(500));
     long both = state.footprint().totalBytes();
-    assertThat(both - KeyHistory.KEY_OVERHEAD_BYTES - 2 * KeyHistory.VERSION_OVERHEAD_BYTES).isBetween(1500L, 1600L);
+    assertThat(both - KeyHistory.KEY_OVERHEAD_BYTES - 2 * KeyHistory.VERSION_OVERHEAD_BYTES)
+        .isBetween(1500L, 1600L);
     MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
     state.save(saved);
     state.compact(second);
-    assertThat(state.footprint().totalBytes() - KeyHistory.KEY_OVERHEAD_BYTES - KeyHistory.VERSION_OVERHEAD_BYTES)
+    assertThat(
+            state.footprint().totalBytes()
+                - KeyHistory.KEY_OVERHEAD_BYTES
+                - KeyHistory.VERSION_OVERHEAD_BYTES)
         .isBetween(500L, 550L);
     state.restore(saved.build());
     assertThat(state.footprint().totalBytes()).isEqualTo(both);

@@ -20,10 +20,10 @@ import io.rutile.meta.peer.MemberCalls;
 import io.rutile.meta.peer.MemberIdentity;
 import io.rutile.meta.peer.PeerProbes;
 import io.rutile.meta.peer.PeerService;
+import io.rutile.pd.member.DuplicateClusterGuard;
 import io.rutile.pd.member.EtcdLayout;
 import io.rutile.pd.member.ForcedStart;
 import io.rutile.pd.member.KnownMembers;
-import io.rutile.pd.member.DuplicateClusterGuard;
 import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberRebuild;
 import io.rutile.pd.member.MemberSetup;
@@ -122,7 +122,8 @@ record MemberStore(
               config.mayCreateCluster(),
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
-      DuplicateClusterGuard clusterGuard = new DuplicateClusterGuard(directory(), setup.memberId(), brandNew, clock);
+      DuplicateClusterGuard clusterGuard =
+          new DuplicateClusterGuard(directory(), setup.memberId(), brandNew, clock);
       clusterGuard.requireNoMarker();
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
       MemberIdentity identity = new MemberIdentity(setup.groupId(), setup.memberId());
@@ -169,7 +170,10 @@ record MemberStore(
     }
 
     private MetaStoreOptions options(
-        MemberSetup setup, SegmentRaftLog log, PeerTransport transport, DuplicateClusterGuard clusterGuard) {
+        MemberSetup setup,
+        SegmentRaftLog log,
+        PeerTransport transport,
+        DuplicateClusterGuard clusterGuard) {
       Histogram fsyncDurations =
           metrics.histogram(
               "etcd_disk_wal_fsync_duration_seconds",
@@ -201,7 +205,8 @@ record MemberStore(
               Histogram.exponentialBuckets(0.0001, 2, 16),
               "To");
       return new PeerProbes(
-          clock, (member, nanos) -> roundTripTimes.labels(Long.toHexString(member)).observeNanos(nanos));
+          clock,
+          (member, nanos) -> roundTripTimes.labels(Long.toHexString(member)).observeNanos(nanos));
     }
   }
 }

@@ -40,9 +40,9 @@ import io.rutile.pd.http.DashboardRoutes;
 import io.rutile.pd.http.HotHistoryRoutes;
 import io.rutile.pd.http.HotRoutes;
 import io.rutile.pd.http.KeyspaceIdRoutes;
+import io.rutile.pd.http.LeaderOnlyHandlers;
 import io.rutile.pd.http.LeaderRedirect;
 import io.rutile.pd.http.LeadershipRoutes;
-import io.rutile.pd.http.LeaderOnlyHandlers;
 import io.rutile.pd.http.MemberMetrics;
 import io.rutile.pd.http.MemberRoutes;
 import io.rutile.pd.http.MonitorRoutes;
@@ -181,7 +181,8 @@ public final class PdServer implements AutoCloseable {
                   .tls(tls)
                   .access(access.peerPort())
                   .maxConnections(
-                      Math.min(ConnectionLimit.shareOfOpenFiles(8), RequestLimits.MAX_PEER_CONNECTIONS))
+                      Math.min(
+                          ConnectionLimit.shareOfOpenFiles(8), RequestLimits.MAX_PEER_CONNECTIONS))
                   .peerStream(PdPeerGrpc.getSendMethod())
                   .peerStream(PdPeerGrpc.getInstallFileMethod())
                   .onEventLoop(PdPeerGrpc.getSendMethod())
@@ -210,7 +211,8 @@ public final class PdServer implements AutoCloseable {
       MemberChannels memberChannels = new MemberChannels(channels, member.identity());
       this.regionSync = register(new RegionSyncClient(store, members, memberChannels, regions));
       HostPort clientListen = HostPort.parse(config.clientUrl());
-      OnePortServer server = register(listen(clientListen, etcd, members, createForwardingChannels(member)));
+      OnePortServer server =
+          register(listen(clientListen, etcd, members, createForwardingChannels(member)));
       this.clientPort = server.port();
       String urls = advertisedUrl(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
@@ -251,7 +253,9 @@ public final class PdServer implements AutoCloseable {
             new OperatorJournal(metrics),
             new TsoMetrics(metrics, clock)),
         new LeaderCycle.DataSources(
-            memberId, new ImportedData(directory)::importInto, new StoreCopies(tls, CONNECT_TIMEOUT)),
+            memberId,
+            new ImportedData(directory)::importInto,
+            new StoreCopies(tls, CONNECT_TIMEOUT)),
         Randoms.system().create("pd-cluster-id"));
   }
 
@@ -336,7 +340,8 @@ public final class PdServer implements AutoCloseable {
   private MemberChannels createForwardingChannels(MemberStore member) {
     ChannelOptions options = channelOptions.withWindow(MemberChannels.FORWARDING_WINDOW_BYTES);
     EventLoops loops = register(EventLoops.create("pd-forward", 1));
-    return new MemberChannels(register(ChannelPool.forForwarding(options, loops)), member.identity());
+    return new MemberChannels(
+        register(ChannelPool.forForwarding(options, loops)), member.identity());
   }
 
   private OnePortServer listen(
@@ -349,7 +354,8 @@ public final class PdServer implements AutoCloseable {
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
         .access(access.clientPort())
-        .maxConnections(Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.MAX_CONNECTIONS))
+        .maxConnections(
+            Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.MAX_CONNECTIONS))
         .config(RequestLimits.grpc())
         .memoryQuota(inFlight)
         .maxReadBytes(RequestLimits.MAX_READ_BYTES)
@@ -422,7 +428,10 @@ public final class PdServer implements AutoCloseable {
   }
 
   private void addDashboard(
-      Router router, LeaderOnlyHandlers leaderOnly, LeaderRedirect redirect, MemberDirectory members) {
+      Router router,
+      LeaderOnlyHandlers leaderOnly,
+      LeaderRedirect redirect,
+      MemberDirectory members) {
     String scheme = tls == null ? "http" : "https";
     ServerPages pages = new ServerPages(redirect, members, scheme);
     new DashboardRoutes(cycle, leaderOnly, clock, pages, config.name()).addTo(router);

@@ -116,7 +116,9 @@ final class RawRowDecoder implements RowDecoder {
 
     private InPlaceCursor hold() {
       if (cursor == null) {
-        cursor = snapshot.inPlaceCursor(Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false));
+        cursor =
+            snapshot.inPlaceCursor(
+                Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false));
       }
       cursor.hold();
       return cursor;

@@ -219,7 +219,8 @@ class SingleStoreTest {
           .getOpLatenciesList()
           .forEach(pair -> values.put(pair.getKey(), pair.getValue()));
       assertThat(StoreConstraints.of(values))
-          .isEqualTo(new StoreConstraints(true, true, false, RegionSizes.TIKV_DEFAULTS, 100L << 20));
+          .isEqualTo(
+              new StoreConstraints(true, true, false, RegionSizes.TIKV_DEFAULTS, 100L << 20));
     }
   }
 

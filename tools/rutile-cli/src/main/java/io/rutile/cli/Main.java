@@ -112,13 +112,14 @@ public final class Main implements Runnable {
     Subcommands.add(line, COMMANDS, isRequested);
     Map<String, CommandLine> tools = line.getSubcommands();
     if (isRequested.test("tikv-ctl")) {
-      Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.SUBCOMMANDS, isRequested);
+      Subcommands.add(
+          requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.SUBCOMMANDS, isRequested);
     }
     provideVersion(line);
     line.setCaseInsensitiveEnumValuesAllowed(true)
         .setParameterExceptionHandler(Main::reportUsageError)
-        .setExecutionExceptionHandler(
-            (failure, command, parsed) -> reportFailure(failure, parsed.expandedArgs(), command.getErr()))
+        .setExecutionExceptionHandler((failure, command, parsed) ->
+            reportFailure(failure, parsed.expandedArgs(), command.getErr()))
         .setExecutionStrategy(Main::run);
     requireNonNull(tools.get("pd-ctl")).setUnmatchedOptionsArePositionalParams(true);
     return line;

@@ -195,7 +195,9 @@ final class PdServerCommand implements Callable<Integer> {
     PdFile loaded = PdFile.load(config, configOverrides(), hostName(), warnings::add);
     String directory = Objects.requireNonNull(loaded.dataDir());
     DataDirectories.rejectEmpty(
-        "data-dir", directory, MemberFiles.raftLog(MemberFiles.memberDirectory(Path.of(directory))));
+        "data-dir",
+        directory,
+        MemberFiles.raftLog(MemberFiles.memberDirectory(Path.of(directory))));
     if (configCheck) {
       warnings.forEach(spec.commandLine().getErr()::println);
       spec.commandLine().getOut().println("config check successful");

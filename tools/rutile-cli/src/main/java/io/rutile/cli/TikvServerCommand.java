@@ -140,7 +140,8 @@ final class TikvServerCommand implements Callable<Integer> {
           spec.commandLine(), "--config-info " + configInfo + ": only json is supported");
     }
     if (configCheck) {
-      TikvConfig.load(config, configOverrides(), Machine.here()); // This overload rejects unknown settings.
+      TikvConfig.load(
+          config, configOverrides(), Machine.here()); // This overload rejects unknown settings.
     }
     List<String> warnings = new ArrayList<>();
     TikvConfig loaded = TikvConfig.load(config, configOverrides(), Machine.here(), warnings::add);

@@ -102,7 +102,8 @@ public final class TestCluster implements AutoCloseable {
    * be injected, such as in Spring's {@code @DynamicPropertySource}.
    */
   public static TestCluster shared(int stores, Map<String, String> settings) {
-    return SHARED.computeIfAbsent(new ClusterSpec(stores, settings), spec -> start(stores, settings));
+    return SHARED.computeIfAbsent(
+        new ClusterSpec(stores, settings), spec -> start(stores, settings));
   }
 
   /** Heals the shared cluster with these stores and settings, if it has been started. */

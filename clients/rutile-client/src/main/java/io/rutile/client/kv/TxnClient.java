@@ -43,7 +43,8 @@ public final class TxnClient {
   /**
    * Resolves the locks that block a read at {@code timestamp}. Backs off briefly if any remain.
    *
-   * @param ignorableTxns receives the transactions that can no longer commit at or below the timestamp
+   * @param ignorableTxns receives the transactions that can no longer commit at or below the
+   *     timestamp
    */
   public void clearLocks(List<KeyError> locks, long timestamp, List<Long> ignorableTxns) {
     ignorableTxns.addAll(

@@ -95,7 +95,8 @@ final class LeaderTracker {
   synchronized Optional<String> leaderFailure() {
     String leader = members.leader();
     boolean isBelievedLeader =
-        Objects.equals(lastReportedLeader, suspected) && (leader == null || leader.equals(suspected));
+        Objects.equals(lastReportedLeader, suspected)
+            && (leader == null || leader.equals(suspected));
     return isBelievedLeader ? Optional.ofNullable(suspectFailure) : Optional.empty();
   }
 
@@ -316,7 +317,8 @@ final class LeaderTracker {
         }
         ended = true;
         found =
-            new Members(members.clusterId(), members.urls(), leader != null ? leader : suspectedLeader);
+            new Members(
+                members.clusterId(), members.urls(), leader != null ? leader : suspectedLeader);
         if (found.leader() != null) {
           members = found;
         } else {

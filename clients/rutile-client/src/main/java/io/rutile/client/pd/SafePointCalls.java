@@ -63,7 +63,8 @@ final class SafePointCalls {
         safePointFromGcState(scoped),
         () ->
             fallBackIfUnimplemented(safePointV2(keyspaceId), () -> completedFuture(0L))
-                .thenCompose(safePoint -> safePoint == 0 ? clusterSafePoint() : completedFuture(safePoint)));
+                .thenCompose(
+                    safePoint -> safePoint == 0 ? clusterSafePoint() : completedFuture(safePoint)));
   }
 
   private CompletableFuture<Long> safePointFromGcState(GetGCStateRequest scope) {
@@ -90,7 +91,9 @@ final class SafePointCalls {
 
   /** Returns the safe points of the keyspaces with keyspace-level GC. PD 6.5 has none. */
   CompletableFuture<Map<Integer, Long>> keyspaceSafePoints() {
-    return fallBackIfUnimplemented(fallBackIfUnimplemented(safePointsFromGcStates(), this::safePointsV2), () -> completedFuture(Map.of()));
+    return fallBackIfUnimplemented(
+        fallBackIfUnimplemented(safePointsFromGcStates(), this::safePointsV2),
+        () -> completedFuture(Map.of()));
   }
 
   CompletableFuture<GetAllKeyspacesGCStatesResponse> allStates(boolean withBarriers) {
@@ -112,7 +115,8 @@ final class SafePointCalls {
                 .filter(GCState::getIsKeyspaceLevelGc)
                 .collect(
                     Collectors.toMap(
-                        safePointFromGcState -> safePointFromGcState.getKeyspaceScope().getKeyspaceId(),
+                        safePointFromGcState ->
+                            safePointFromGcState.getKeyspaceScope().getKeyspaceId(),
                         GCState::getGcSafePoint)));
   }
 

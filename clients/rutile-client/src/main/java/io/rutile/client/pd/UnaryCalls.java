@@ -31,7 +31,8 @@ final class UnaryCalls {
   /**
    * @param timeoutNanos the timeout of a request, including retries
    */
-  UnaryCalls(LeaderTracker leaders, ScheduledExecutorService timer, Clock clock, long timeoutNanos) {
+  UnaryCalls(
+      LeaderTracker leaders, ScheduledExecutorService timer, Clock clock, long timeoutNanos) {
 
     this.leaders = leaders;
     this.timer = timer;
@@ -122,8 +123,7 @@ final class UnaryCalls {
     }
 
     private void retryOrFail(Throwable failure) {
-      boolean permanent =
-          failure instanceof PdException error && error.kind() != Kind.UNAVAILABLE;
+      boolean permanent = failure instanceof PdException error && error.kind() != Kind.UNAVAILABLE;
       if (permanent || timer.isShutdown() || clock.monotonicNanos() >= deadlineNanos) {
         result.completeExceptionally(toPdException(failure));
       } else {

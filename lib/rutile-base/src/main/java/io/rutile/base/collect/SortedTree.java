@@ -326,8 +326,12 @@ public final class SortedTree<V> {
     return rebalance(successor, node.left, remove(node.right, successor.key));
   }
 
-  /** Joins two subtrees under the entry of {@code getByRank}. Their heights must differ by at most two. */
-  private static <V> Node<V> rebalance(Node<V> parent, @Nullable Node<V> left, @Nullable Node<V> right) {
+  /**
+   * Joins two subtrees under the entry of {@code getByRank}. Their heights must differ by at most
+   * two.
+   */
+  private static <V> Node<V> rebalance(
+      Node<V> parent, @Nullable Node<V> left, @Nullable Node<V> right) {
     if (left != null && left.height > height(right) + 1) {
       Node<V> inner = left.right;
       if (inner != null && inner.height > height(left.left)) {
@@ -350,7 +354,10 @@ public final class SortedTree<V> {
             new Node<>(right.key, right.value, inner.right, right.right));
       }
       return new Node<>(
-          right.key, right.value, new Node<>(parent.key, parent.value, left, right.left), right.right);
+          right.key,
+          right.value,
+          new Node<>(parent.key, parent.value, left, right.left),
+          right.right);
     }
     return new Node<>(parent.key, parent.value, left, right);
   }

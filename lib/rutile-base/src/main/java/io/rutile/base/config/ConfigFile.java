@@ -58,7 +58,8 @@ public final class ConfigFile {
 
   private static TomlParseResult parse(String source, String text) {
     TomlParseResult toml =
-        TomlText.parse(text).orElseThrow(() -> new ConfigException(TomlText.parseFailureMessage(source)));
+        TomlText.parse(text)
+            .orElseThrow(() -> new ConfigException(TomlText.parseFailureMessage(source)));
     if (toml.hasErrors()) {
       TomlParseError error = toml.errors().getFirst();
       throw new ConfigException(source + ":" + error.position().line() + ": " + error.getMessage());

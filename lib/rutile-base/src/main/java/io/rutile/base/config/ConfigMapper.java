@@ -124,7 +124,8 @@ public final class ConfigMapper<T extends Record> {
     return requireNoUnknownKeys(parse(source, toml, unknown, line -> {}), unknown).config();
   }
 
-  private static <T extends Record> Draft<T> requireNoUnknownKeys(Draft<T> config, List<String> unknown) {
+  private static <T extends Record> Draft<T> requireNoUnknownKeys(
+      Draft<T> config, List<String> unknown) {
     if (!unknown.isEmpty()) {
       throw new ConfigException(unknown);
     }
@@ -164,8 +165,7 @@ public final class ConfigMapper<T extends Record> {
         root.create(
             parsed,
             (schema, e) -> {
-              throw new ConfigException(
-                  Objects.requireNonNullElse(e.getMessage(), "refused"));
+              throw new ConfigException(Objects.requireNonNullElse(e.getMessage(), "refused"));
             });
     return type.cast(changed);
   }

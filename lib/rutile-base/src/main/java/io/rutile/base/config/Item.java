@@ -15,7 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param defaultValue the default; null if there is none until it is derived
  */
 record Item(
-    String key, ValueType type, Class<?> componentType, Setting declared, @Nullable Object defaultValue) {
+    String key,
+    ValueType type,
+    Class<?> componentType,
+    Setting declared,
+    @Nullable Object defaultValue) {
 
   /**
    * Creates the item for an annotated record component.
@@ -27,7 +31,8 @@ record Item(
     Class<?> componentType = component.getType();
     ValueType type = declared.bytes() ? ValueType.SIZE : ValueType.of(componentType);
     if (type == null) {
-      throw new IllegalArgumentException(key + " has an unsupported setting type: " + componentType);
+      throw new IllegalArgumentException(
+          key + " has an unsupported setting type: " + componentType);
     }
     Item item = new Item(key, type, componentType, declared, null);
     boolean noDefault = declared.derived() && byDefault.isEmpty();
@@ -114,7 +119,8 @@ record Item(
     return switch (value) {
       case ReadableDuration duration when componentType == Duration.class -> duration.duration();
       case ReadableSize size when componentType == long.class -> (Object) size.bytes();
-      case ReadableSize size when componentType == int.class -> (Object) Math.toIntExact(size.bytes());
+      case ReadableSize size when componentType == int.class ->
+          (Object) Math.toIntExact(size.bytes());
       case null, default -> value;
     };
   }

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
  * @param duration must not be negative
  */
 public record ReadableDuration(Duration duration) implements Comparable<ReadableDuration> {
-  private static final Pattern COMPONENT = Pattern.compile("(\\d+(?:\\.\\d+)?)(d|h|ms|m|s|us|µs|ns)");
+  private static final Pattern COMPONENT =
+      Pattern.compile("(\\d+(?:\\.\\d+)?)(d|h|ms|m|s|us|µs|ns)");
   private static final String[] UNITS = {"d", "h", "m", "s", "ms", "us", "ns"};
   private static final long[] NANOS = {
     86_400_000_000_000L, 3_600_000_000_000L, 60_000_000_000L, 1_000_000_000L, 1_000_000L, 1_000L, 1

@@ -146,7 +146,9 @@ record Schema(String path, Constructor<?> constructor, List<Component> children)
       Component child = children.get(i);
       if (child.item != null) {
         String key = child.item.key();
-        arguments[i] = child.item.toComponentValue(values.containsKey(key) ? values.get(key) : child.item.defaultValue());
+        arguments[i] =
+            child.item.toComponentValue(
+                values.containsKey(key) ? values.get(key) : child.item.defaultValue());
       } else if (child.record != null) {
         arguments[i] = child.record.create(values, rejections);
       }

@@ -46,7 +46,8 @@ final class TomlReader {
   /** Parses the text into the root record, with defaults for the settings that it omits. */
   Object read(String toml, Schema root) {
     TomlParseResult result =
-        TomlText.parse(toml).orElseThrow(() -> new ConfigException(TomlText.parseFailureMessage(source)));
+        TomlText.parse(toml)
+            .orElseThrow(() -> new ConfigException(TomlText.parseFailureMessage(source)));
     result.errors().forEach(e -> addProblem(e.position(), String.valueOf(e.getMessage())));
     if (problems.isEmpty()) {
       readTable("", result);
@@ -93,7 +94,11 @@ final class TomlReader {
   }
 
   private void readSetting(
-      Item item, String name, Object toml, @Nullable TomlPosition position, Map<String, Object> target) {
+      Item item,
+      String name,
+      Object toml,
+      @Nullable TomlPosition position,
+      Map<String, Object> target) {
     Object value = item.read(toml);
     if (value == null && item.declared().formerlyIgnored() && toml instanceof Long) {
       ignored.add(assignment(name, toml), "expected " + item.allowed());

@@ -36,7 +36,8 @@ public final class Directories {
    */
   public static void deleteFiles(Path directory, Predicate<String> nameFilter) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.filter(path -> nameFilter.test(path.getFileName().toString())).toList()) {
+      for (Path file :
+          files.filter(path -> nameFilter.test(path.getFileName().toString())).toList()) {
         Files.deleteIfExists(file);
       }
     }

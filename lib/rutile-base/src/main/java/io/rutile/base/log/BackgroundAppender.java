@@ -75,7 +75,8 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
 
   private void write(ILoggingEvent event, long bytes) {
     target.doAppend(event);
-    long droppedCount = queuedBytes.addAndGet(-bytes) < MAX_QUEUE_BYTES / 2 ? dropped.getAndSet(0) : 0;
+    long droppedCount =
+        queuedBytes.addAndGet(-bytes) < MAX_QUEUE_BYTES / 2 ? dropped.getAndSet(0) : 0;
     if (droppedCount > 0) {
       ((LoggerContext) getContext())
           .getLogger(BackgroundAppender.class)

@@ -98,7 +98,8 @@ public record MemoryBudget(
     long nonHeapBytes = Math.max(0, memoryBytes - heapBytes);
     long direct = Math.min(heapBytes, Math.max(64 * MIB, nonHeapBytes / 6));
     long overhead = 192 * MIB + heapBytes / 16 + rowCacheBytes(heapBytes);
-    return new MemoryBudget(memoryBytes, heapBytes, direct, 0, 0, overhead).withMemtables(nonHeapBytes / 6);
+    return new MemoryBudget(memoryBytes, heapBytes, direct, 0, 0, overhead)
+        .withMemtables(nonHeapBytes / 6);
   }
 
   /** Resizes the memtables, and adjusts the block cache to compensate. */

@@ -63,9 +63,9 @@ public final class MemoryQuota {
   }
 
   /**
-   * Acquires {@code bytes} more for a request that already holds {@code heldBytes}. Large requests that
-   * grow concurrently could starve each other forever, so one of them wins: a request may exceed
-   * the limit while all others together hold at most half of it.
+   * Acquires {@code bytes} more for a request that already holds {@code heldBytes}. Large requests
+   * that grow concurrently could starve each other forever, so one of them wins: a request may
+   * exceed the limit while all others together hold at most half of it.
    */
   public boolean tryGrow(long heldBytes, long bytes) {
     long usedBefore = used.getAndAdd(bytes);

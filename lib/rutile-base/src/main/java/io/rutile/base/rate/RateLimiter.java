@@ -56,7 +56,8 @@ public final class RateLimiter {
   public synchronized long reserveOnCredit(long bytes, long maxDelayNanos) {
     long rate = bytesPerSecond.getAsLong();
     long now = clock.monotonicNanos();
-    long delay = rate == lastRate && rate > 0 ? Math.clamp(nextFreeNanos - now, 0, maxDelayNanos) : 0;
+    long delay =
+        rate == lastRate && rate > 0 ? Math.clamp(nextFreeNanos - now, 0, maxDelayNanos) : 0;
     lastRate = rate;
     nextFreeNanos = now + delay + costNanos(bytes);
     return delay;

@@ -39,6 +39,8 @@ public final class MixedCluster {
   /** Whether Rutile can share a cluster with this TiKV version, and stand in for it. */
   public static boolean isKnown(String version) {
     ReleaseVersion parsed = ReleaseVersion.parse(version);
-    return parsed != null && parsed.compareTo(MIN_TIKV_VERSION) >= 0 && parsed.compareTo(FIRST_UNCHECKED_VERSION) < 0;
+    return parsed != null
+        && parsed.compareTo(MIN_TIKV_VERSION) >= 0
+        && parsed.compareTo(FIRST_UNCHECKED_VERSION) < 0;
   }
 }

@@ -38,7 +38,8 @@ public final class Causes {
 
   private static String describe(Throwable failure, String subject) {
     return switch (innermostIo(failure)) {
-      case FileSystemException e when e.getFile() == null || e.getFile().equals(subject) -> reason(e);
+      case FileSystemException e when e.getFile() == null || e.getFile().equals(subject) ->
+          reason(e);
       case FileSystemException e -> e.getFile() + ": " + reason(e);
       case UnknownHostException _, UnresolvedAddressException _ -> "unknown host";
       case ConnectException e when isConnectionRefused(e) -> "connection refused";

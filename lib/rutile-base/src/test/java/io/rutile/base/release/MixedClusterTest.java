@@ -52,6 +52,7 @@ class MixedClusterTest {
     assertThat(MixedCluster.incompatibility(RUTILE, FIRST)).isEmpty();
     assertThat(MixedCluster.incompatibility(FIRST, RUTILE)).isEmpty();
     assertThat(MixedCluster.incompatibility(tikv("5.0.0"), tikv("8.5.0"))).isEmpty();
-    assertThat(MixedCluster.incompatibility(RUTILE, store(StoreProgram.TIFLASH, "5.0.0"))).isEmpty();
+    assertThat(MixedCluster.incompatibility(RUTILE, store(StoreProgram.TIFLASH, "5.0.0")))
+        .isEmpty();
   }
 }

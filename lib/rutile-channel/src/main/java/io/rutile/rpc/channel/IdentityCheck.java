@@ -93,7 +93,11 @@ public final class IdentityCheck implements ServerInterceptor {
 
   /** Formats a mismatch error, which makes the caller resolve the address again. */
   public static String mismatchMessage(String kind, String expected, long actual) {
-    return kind + " ID mismatch: expected " + expected + ", reached " + Long.toUnsignedString(actual);
+    return kind
+        + " ID mismatch: expected "
+        + expected
+        + ", reached "
+        + Long.toUnsignedString(actual);
   }
 
   @Override

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnresolvedNames {
   /** A strong reference: if the logger were garbage collected, its filter would be lost. */
-  private static final Logger CHANNEL_LOGGER = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+  private static final Logger CHANNEL_LOGGER =
+      Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   /** The target of all our channels, which gRPC's log lines name. */
   static final String TARGET = "dns:///rutile";
@@ -21,7 +22,9 @@ final class UnresolvedNames {
 
   static void silence() {
     @Nullable Filter previousFilter = CHANNEL_LOGGER.getFilter();
-    CHANNEL_LOGGER.setFilter(event -> !isRutileLookupFailure(event) && (previousFilter == null || previousFilter.isLoggable(event)));
+    CHANNEL_LOGGER.setFilter(event ->
+        !isRutileLookupFailure(event)
+            && (previousFilter == null || previousFilter.isLoggable(event)));
   }
 
   private static boolean isRutileLookupFailure(LogRecord event) {

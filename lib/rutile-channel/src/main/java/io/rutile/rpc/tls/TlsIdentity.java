@@ -123,7 +123,10 @@ public final class TlsIdentity implements AutoCloseable {
       reload.load();
       TlsIdentity identity = new TlsIdentity(files, reloader, keyManager, trustManager);
       reloader.scheduleWithFixedDelay(
-          () -> reload.reloadIfChanged(identity::onLoaded), reloadMillis, reloadMillis, TimeUnit.MILLISECONDS);
+          () -> reload.reloadIfChanged(identity::onLoaded),
+          reloadMillis,
+          reloadMillis,
+          TimeUnit.MILLISECONDS);
       return identity;
     } catch (TlsException e) {
       reloader.shutdownNow();
@@ -149,7 +152,8 @@ public final class TlsIdentity implements AutoCloseable {
 
   /** This process's name for access rules. */
   public String name() {
-    return PeerNames.name(keyManager.getCertificateChain(keyManager.chooseServerAlias("", null, null))[0]);
+    return PeerNames.name(
+        keyManager.getCertificateChain(keyManager.chooseServerAlias("", null, null))[0]);
   }
 
   /** Every name used since startup. A connection keeps the name that it was opened with. */

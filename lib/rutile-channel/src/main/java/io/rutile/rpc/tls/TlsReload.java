@@ -31,7 +31,10 @@ final class TlsReload {
   private List<Object> loadedVersions = List.of();
   private String lastError = "";
 
-  TlsReload(TlsFiles files, AdvancedTlsX509KeyManager keyManager, AdvancedTlsX509TrustManager trustManager) {
+  TlsReload(
+      TlsFiles files,
+      AdvancedTlsX509KeyManager keyManager,
+      AdvancedTlsX509TrustManager trustManager) {
     this.files = files;
     this.keyManager = keyManager;
     this.trustManager = trustManager;

@@ -28,7 +28,9 @@ public interface Clock {
    * @return false if the thread was interrupted first; the interrupt flag stays set
    */
   default boolean awaitMonotonic(long nanos) {
-    for (long remaining = nanos - monotonicNanos(); remaining > 0; remaining = nanos - monotonicNanos()) {
+    for (long remaining = nanos - monotonicNanos();
+        remaining > 0;
+        remaining = nanos - monotonicNanos()) {
       LockSupport.parkNanos(remaining);
       if (Thread.currentThread().isInterrupted()) {
         return false;

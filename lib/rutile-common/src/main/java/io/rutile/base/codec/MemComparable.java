@@ -33,8 +33,8 @@ public final class MemComparable {
   }
 
   /**
-   * Encodes {@code plain[from, from + length)} into {@code out}, starting at index {@code outOffset}.
-   * Returns the index after the encoding.
+   * Encodes {@code plain[from, from + length)} into {@code out}, starting at index {@code
+   * outOffset}. Returns the index after the encoding.
    */
   public static int encode(byte[] plain, int from, int length, byte[] out, int outOffset) {
     int source = from;
@@ -109,7 +109,10 @@ public final class MemComparable {
     byte[] out = new byte[bound.length];
     int length = 0;
     int position = 0;
-    for (; bound.length - position >= ENCODED_GROUP_SIZE && bound[position + GROUP_SIZE] == (byte) FULL_GROUP_MARKER; position += ENCODED_GROUP_SIZE) {
+    for (;
+        bound.length - position >= ENCODED_GROUP_SIZE
+            && bound[position + GROUP_SIZE] == (byte) FULL_GROUP_MARKER;
+        position += ENCODED_GROUP_SIZE) {
       System.arraycopy(bound, position, out, length, GROUP_SIZE);
       length += GROUP_SIZE;
     }

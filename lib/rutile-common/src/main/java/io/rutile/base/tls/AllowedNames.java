@@ -41,12 +41,14 @@ public record AllowedNames(Set<String> commonNames, Set<String> alternativeNames
 
   /** Whether a certificate with these names is admitted. */
   public boolean admit(String commonName, Collection<String> alternatives) {
-    return matchesAny(commonNames, Set.of(commonName)) && matchesAny(alternativeNames, alternatives);
+    return matchesAny(commonNames, Set.of(commonName))
+        && matchesAny(alternativeNames, alternatives);
   }
 
   private boolean matchesAny(Set<String> allowed, Collection<String> presented) {
     return allowed.isEmpty()
         || presented.stream()
-            .anyMatch(name -> allowed.stream().anyMatch(allowedName -> match.predicate.test(allowedName, name)));
+            .anyMatch(name ->
+                allowed.stream().anyMatch(allowedName -> match.predicate.test(allowedName, name)));
   }
 }

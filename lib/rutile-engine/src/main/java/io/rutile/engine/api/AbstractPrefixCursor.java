@@ -25,7 +25,9 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
    */
   private byte @Nullable [] lastPassedKey;
 
-  /** Whether {@link #lastPassedKey} is an entry that the cursor has stepped past, not a seek target. */
+  /**
+   * Whether {@link #lastPassedKey} is an entry that the cursor has stepped past, not a seek target.
+   */
   private boolean lastPassedIsEntry;
 
   private boolean valid;
@@ -109,7 +111,8 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   }
 
   private boolean hasPrefix(byte[] key) {
-    return key.length >= targetPrefixLength && Arrays.equals(key, 0, targetPrefixLength, target, 0, targetPrefixLength);
+    return key.length >= targetPrefixLength
+        && Arrays.equals(key, 0, targetPrefixLength, target, 0, targetPrefixLength);
   }
 
   @Override

@@ -19,8 +19,8 @@ public interface EngineReader {
 
   /**
    * Looks up several keys, which may be cheaper than separate gets. Values are in the order of the
-   * keys, and null for absent ones. If they exceed {@link #MAX_MULTI_GET_BYTES}, the result covers only
-   * the first keys, but at least one.
+   * keys, and null for absent ones. If they exceed {@link #MAX_MULTI_GET_BYTES}, the result covers
+   * only the first keys, but at least one.
    */
   default byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     return readMissing(new byte[keys.size()] @Nullable [], i -> get(cf, keys.get(i)));
@@ -62,9 +62,9 @@ public interface EngineReader {
   }
 
   /**
-   * A {@link #prefixCursor} cursor over the write CF. Seek targets must be versioned keys, with their row
-   * as the prefix. It skips the files whose Bloom filter lacks the row, and so may be unable to
-   * step to another row.
+   * A {@link #prefixCursor} cursor over the write CF. Seek targets must be versioned keys, with
+   * their row as the prefix. It skips the files whose Bloom filter lacks the row, and so may be
+   * unable to step to another row.
    */
   default PrefixCursor versionCursor() {
     return prefixCursor(Cf.WRITE);

@@ -54,7 +54,9 @@ public interface FileIntegrity {
     AT_CLOSE
   }
 
-  /** Sets the listener to call when {@link #verifySuspects} may have new results. It must not block. */
+  /**
+   * Sets the listener to call when {@link #verifySuspects} may have new results. It must not block.
+   */
   void setSuspectListener(Runnable listener);
 
   /** The files that the engine needs, whether or not they are on disk. */

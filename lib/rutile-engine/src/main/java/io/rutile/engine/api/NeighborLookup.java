@@ -37,7 +37,8 @@ public final class NeighborLookup implements AutoCloseable {
         return cursor.value();
       }
       close();
-      hitsBeforeCursor = steps < MIN_HITS_BEFORE_CURSOR ? 2 * hitsBeforeCursor : MIN_HITS_BEFORE_CURSOR;
+      hitsBeforeCursor =
+          steps < MIN_HITS_BEFORE_CURSOR ? 2 * hitsBeforeCursor : MIN_HITS_BEFORE_CURSOR;
     }
     byte[] value = reader.get(cf, key);
     hits = value == null ? 0 : hits + 1;

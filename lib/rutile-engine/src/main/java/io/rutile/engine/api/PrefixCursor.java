@@ -12,8 +12,8 @@ public interface PrefixCursor extends AutoCloseable {
   }
 
   /**
-   * Moves to the first entry at or after {@code key} that begins with its first {@code prefixLength}
-   * bytes. Returns whether there is one.
+   * Moves to the first entry at or after {@code key} that begins with its first {@code
+   * prefixLength} bytes. Returns whether there is one.
    */
   boolean seek(byte[] key, int prefixLength);
 

@@ -61,8 +61,8 @@ public interface RaftLog extends AutoCloseable {
 
   /**
    * Reclaims segments without live data. Any thread may call it, concurrently with writes. Groups
-   * whose old entries pin many segments, or take too much heap, are reported to {@code onLaggingGroup},
-   * which should make them compact their logs.
+   * whose old entries pin many segments, or take too much heap, are reported to {@code
+   * onLaggingGroup}, which should make them compact their logs.
    */
   default void purge(LongConsumer onLaggingGroup) {
     purge(Long.MAX_VALUE, onLaggingGroup);

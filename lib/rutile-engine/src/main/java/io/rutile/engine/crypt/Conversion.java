@@ -72,7 +72,10 @@ public final class Conversion {
         Files.deleteIfExists(file.resolveSibling(file.getFileName() + LEGACY_TEMP_SUFFIX));
         byte[] header = EncryptionHeader.read(file);
         if (header.length > 0 && EncryptionHeader.isValid(header) != encrypted) {
-          convert(file, encrypted ? DataFiles.PLAIN : encryptedFiles, encrypted ? encryptedFiles : DataFiles.PLAIN);
+          convert(
+              file,
+              encrypted ? DataFiles.PLAIN : encryptedFiles,
+              encrypted ? encryptedFiles : DataFiles.PLAIN);
           converted++;
         }
       }
@@ -98,7 +101,8 @@ public final class Conversion {
     }
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> nameFilter.test(file.getFileName().toString()) && !Files.isDirectory(file))
+          .filter(
+              file -> nameFilter.test(file.getFileName().toString()) && !Files.isDirectory(file))
           .sorted()
           .toList();
     }

@@ -234,7 +234,8 @@ public final class DeadRangeIndex implements WriteTracker {
           && Bytes.compare(last.end(), entry.start()) == 0) {
         long deletedTs = Math.max(last.range.deletedTs(), entry.range.deletedTs());
         DeadRanges.Range joined = new DeadRanges.Range(last.start(), entry.end(), deletedTs);
-        merged.set(merged.size() - 1, new Entry(joined, true, Math.max(last.horizon, entry.horizon)));
+        merged.set(
+            merged.size() - 1, new Entry(joined, true, Math.max(last.horizon, entry.horizon)));
       } else {
         merged.add(entry);
       }
@@ -244,7 +245,8 @@ public final class DeadRangeIndex implements WriteTracker {
 
   private void publish(List<Entry> changed) {
     while (changed.size() > MAX_ENTRIES) {
-      changed.remove(Collections.min(changed, Comparator.comparingLong(entry -> entry.lastUsedWrite)));
+      changed.remove(
+          Collections.min(changed, Comparator.comparingLong(entry -> entry.lastUsedWrite)));
     }
     changed.sort(Comparator.comparing(Entry::start, Bytes.ORDER));
     entries = List.copyOf(changed);

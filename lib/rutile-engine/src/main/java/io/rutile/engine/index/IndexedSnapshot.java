@@ -17,7 +17,10 @@ final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
   private final long rowCacheTime;
 
   IndexedSnapshot(
-      EngineSnapshot delegate, DeadRanges deadRanges, @Nullable RowCache rowCache, long rowCacheTime) {
+      EngineSnapshot delegate,
+      DeadRanges deadRanges,
+      @Nullable RowCache rowCache,
+      long rowCacheTime) {
 
     super(delegate);
     this.delegate = delegate;

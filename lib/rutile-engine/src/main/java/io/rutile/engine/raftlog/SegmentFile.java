@@ -94,7 +94,8 @@ final class SegmentFile implements Closeable {
     }
   }
 
-  private static void readFully(FileChannel channel, byte[] dest, long position) throws IOException {
+  private static void readFully(FileChannel channel, byte[] dest, long position)
+      throws IOException {
     ByteBuffer buffer = ByteBuffer.wrap(dest);
     while (buffer.hasRemaining()) {
       if (channel.read(buffer, position + buffer.position()) < 0) {
@@ -113,7 +114,8 @@ final class SegmentFile implements Closeable {
     });
   }
 
-  private static void writeFully(FileChannel channel, ByteBuffer source, long position) throws IOException {
+  private static void writeFully(FileChannel channel, ByteBuffer source, long position)
+      throws IOException {
     int first = source.position();
     while (source.hasRemaining()) {
       channel.write(source, position + source.position() - first);

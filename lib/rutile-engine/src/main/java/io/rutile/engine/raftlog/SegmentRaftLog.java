@@ -79,7 +79,8 @@ public final class SegmentRaftLog implements RaftLog {
       minNeededSegmentId = recovery.minNeededSegmentId();
       if (opened.isEmpty()) {
         minNeededSegmentId = 1;
-        opened.add(directory.create(new Segment.Header(Segment.PLAIN_FORMAT, 1, 1, minNeededSegmentId)));
+        opened.add(
+            directory.create(new Segment.Header(Segment.PLAIN_FORMAT, 1, 1, minNeededSegmentId)));
       }
       compressor = new EntryCompressor(config.compressionThresholdBytes());
     } catch (RuntimeException | IOException e) {
@@ -432,7 +433,10 @@ public final class SegmentRaftLog implements RaftLog {
     int format = compressor.isEnabled() ? active.formatVersion : Segment.PLAIN_FORMAT;
     Segment.Header header =
         new Segment.Header(
-            Math.max(format, first.formatVersion()), active.id + 1, lastSequence + 1, minNeededSegmentId);
+            Math.max(format, first.formatVersion()),
+            active.id + 1,
+            lastSequence + 1,
+            minNeededSegmentId);
     try {
       active = directory.create(header);
     } catch (IOException e) {

@@ -111,7 +111,8 @@ final class DeletedSpace {
           .filter(candidate -> candidate.tombstones() > 0)
           .sorted(Comparator.comparingLong(Candidate::tombstones).reversed())
           .limit(MAX_CANDIDATES)
-          .filter(candidate -> candidate.tombstones() >= MIN_DELETED_FRACTION * puts(candidate, upperLevelFiles))
+          .filter(candidate ->
+              candidate.tombstones() >= MIN_DELETED_FRACTION * puts(candidate, upperLevelFiles))
           .forEach(candidate -> estimateGarbage(cf, candidate).ifPresent(found::add));
     }
     found.sort(Comparator.comparingDouble(Garbage::bytes).reversed());
@@ -125,8 +126,8 @@ final class DeletedSpace {
 
   /**
    * A lower bound on the number of entries in a file's key range, computed from files that are
-   * already listed. This is a cheap filter before {@link #estimateGarbage}, which lists the whole range under
-   * RocksDB's mutex. For an L0 file, that range covers nearly every file.
+   * already listed. This is a cheap filter before {@link #estimateGarbage}, which lists the whole
+   * range under RocksDB's mutex. For an L0 file, that range covers nearly every file.
    */
   private static long puts(Candidate candidate, List<Candidate> listedFiles) {
     byte[] start = candidate.file().smallest();
@@ -151,7 +152,8 @@ final class DeletedSpace {
 
   private boolean stillExists(Garbage garbage) {
     Sst file = garbage.file();
-    return catalog.contains(cfHandles[garbage.range().cf().ordinal()], file.name(), file.smallest());
+    return catalog.contains(
+        cfHandles[garbage.range().cf().ordinal()], file.name(), file.smallest());
   }
 
   private long fileBytes(Span span) {

@@ -100,7 +100,10 @@ public final class FileCheck {
       if (environment != null) {
         environment.applyTo(options);
       }
-      options.setParanoidChecks(false).setMaxOpenFiles(MAX_OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
+      options
+          .setParanoidChecks(false)
+          .setMaxOpenFiles(MAX_OPEN_FILES)
+          .setSkipStatsUpdateOnDbOpen(true);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
       for (Cf cf : Cf.values()) {
         descriptors.add(

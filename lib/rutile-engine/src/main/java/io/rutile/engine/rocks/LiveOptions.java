@@ -113,13 +113,15 @@ final class LiveOptions {
   private static MutableColumnFamilyOptionsBuilder withStallThresholds(
       MutableColumnFamilyOptionsBuilder changes, CfConfig config, boolean disabled) {
     return changes
-        .setLevel0SlowdownWritesTrigger(disabled ? Integer.MAX_VALUE : config.level0SlowdownTrigger())
+        .setLevel0SlowdownWritesTrigger(
+            disabled ? Integer.MAX_VALUE : config.level0SlowdownTrigger())
         .setLevel0StopWritesTrigger(disabled ? Integer.MAX_VALUE : config.level0StopTrigger())
         .setSoftPendingCompactionBytesLimit(disabled ? 0 : config.softPendingCompactionBytes())
         .setHardPendingCompactionBytesLimit(disabled ? 0 : config.hardPendingCompactionBytes());
   }
 
-  private void changeDbOptions(RocksConfig oldConfig, RocksConfig newConfig) throws RocksDBException {
+  private void changeDbOptions(RocksConfig oldConfig, RocksConfig newConfig)
+      throws RocksDBException {
     MutableDBOptions.MutableDBOptionsBuilder changes = MutableDBOptions.builder();
     boolean changed = false;
     if (newConfig.maxBackgroundJobs() != oldConfig.maxBackgroundJobs()) {
@@ -155,7 +157,8 @@ final class LiveOptions {
     }
   }
 
-  private void changeCfOptions(Cf cf, CfConfig oldConfig, CfConfig newConfig) throws RocksDBException {
+  private void changeCfOptions(Cf cf, CfConfig oldConfig, CfConfig newConfig)
+      throws RocksDBException {
     if (newConfig.equals(oldConfig)) {
       return;
     }

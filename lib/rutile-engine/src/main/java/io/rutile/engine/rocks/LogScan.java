@@ -109,7 +109,10 @@ final class LogScan {
               != LogFormat.checksum(type, block.array(), position + HEADER_BYTES, length)) {
         badHeaders.add(new BadHeader(offset + position, type, length));
         boolean truncated =
-            expected && next > block.limit() && next <= BLOCK_BYTES && !hasCorruptLength(block, position);
+            expected
+                && next > block.limit()
+                && next <= BLOCK_BYTES
+                && !hasCorruptLength(block, position);
         recordEnd(truncated ? classifyTruncation() : End.GARBAGE);
         return;
       }

@@ -66,7 +66,8 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
    * steps.
    */
   private byte @Nullable [] seekWithBoundedCursor(byte[] key, int prefixLength) {
-    RocksCursor bounded = owner.boundedCursor(cf, key, Bytes.prefixEnd(Arrays.copyOf(key, prefixLength)));
+    RocksCursor bounded =
+        owner.boundedCursor(cf, key, Bytes.prefixEnd(Arrays.copyOf(key, prefixLength)));
     boundedCursor = bounded;
     return bounded.seek(key) ? bounded.key() : null;
   }

@@ -127,7 +127,9 @@ final class RangeEstimates {
         SstSummary fileSummary = catalog.summary(file.name());
         double bytes = remainingBytes * weights[i] / totalWeight;
         SstSummary typical =
-            bytes < MIN_SAMPLED_FRACTION * fileBytes ? fileSummary : catalog.summaryForRange(file, start, end);
+            bytes < MIN_SAMPLED_FRACTION * fileBytes
+                ? fileSummary
+                : catalog.summaryForRange(file, start, end);
         double rate = property.applyAsLong(typical) / (double) Math.max(1, typical.fileBytes());
         total += Math.min(rate * bytes, property.applyAsLong(fileSummary));
       }

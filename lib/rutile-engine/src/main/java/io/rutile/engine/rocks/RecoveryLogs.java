@@ -56,7 +56,8 @@ final class RecoveryLogs {
     List<LogScan> wals = new ArrayList<>();
     for (Path file : EngineDirectory.walFiles(directory).reversed()) {
       LogScan wal = LogScan.of(file, files);
-      markAsCorrupt(wal, header -> looksRecycled(header) || (header.type() == 0 && header.length() == 0));
+      markAsCorrupt(
+          wal, header -> looksRecycled(header) || (header.type() == 0 && header.length() == 0));
       wals.add(wal);
     }
     RecoveryLogs logs = new RecoveryLogs(wals);
@@ -86,7 +87,8 @@ final class RecoveryLogs {
   }
 
   private void keepFirstCorruptionVisible() throws IOException {
-    List<LogScan> fromFirstCorrupt = wals.stream().dropWhile(wal -> wal.end() != End.GARBAGE).toList();
+    List<LogScan> fromFirstCorrupt =
+        wals.stream().dropWhile(wal -> wal.end() != End.GARBAGE).toList();
     for (int i = 1; i < fromFirstCorrupt.size(); i++) {
       LogScan later = fromFirstCorrupt.get(i);
       if (!later.hasTornStart()) {
@@ -115,7 +117,8 @@ final class RecoveryLogs {
     return RECYCLED_TYPES.contains(Byte.toUnsignedInt(header.type()));
   }
 
-  private static void markAsCorrupt(LogScan log, Predicate<BadHeader> isMisread) throws IOException {
+  private static void markAsCorrupt(LogScan log, Predicate<BadHeader> isMisread)
+      throws IOException {
     List<BadHeader> headers = log.badHeaders().stream().filter(isMisread).toList();
     if (headers.isEmpty()) {
       return;

@@ -265,7 +265,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     if (!corrupt.containsKey(file.name())) {
       throw new IllegalArgumentException(file.name() + " has not failed verification");
     }
-    long abandonedSequence = abandonedAt.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
+    long abandonedSequence =
+        abandonedAt.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
     if (live.level() == 0) {
       return DropResult.AT_CLOSE;
     }
@@ -309,7 +310,10 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     dependencies
         .liveOptions()
         .pauseCompactions(
-            heldByCompaction.stream().map(corrupt::get).map(CorruptFile::cf).collect(Collectors.toSet()));
+            heldByCompaction.stream()
+                .map(corrupt::get)
+                .map(CorruptFile::cf)
+                .collect(Collectors.toSet()));
   }
 
   /**
@@ -366,7 +370,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     try {
       return query.get();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(dependencies.directory() + ": failed to handle a corrupt file", e);
+      throw RocksErrors.translate(
+          dependencies.directory() + ": failed to handle a corrupt file", e);
     } finally {
       dependencies.gate().exit(slot);
     }

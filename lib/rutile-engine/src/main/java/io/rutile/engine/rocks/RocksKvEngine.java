@@ -114,7 +114,8 @@ public final class RocksKvEngine implements KvEngine {
     SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
     this.integrity =
         new RocksIntegrity(
-            new RocksIntegrity.Dependencies(path, database, cfHandles, gate, options::forFiles, liveOptions),
+            new RocksIntegrity.Dependencies(
+                path, database, cfHandles, gate, options::forFiles, liveOptions),
             catalog);
     this.calls = new RocksCalls(name, gate, integrity::onWriteStall);
     this.metrics = new RocksMetrics(database, cfHandles, options);
@@ -129,7 +130,13 @@ public final class RocksKvEngine implements KvEngine {
     this.blockReader =
         new BlockReader(
             new BlockReader.Dependencies(
-                path, database, catalog, scannedCfs, options.blockCache(), options::forFiles, files));
+                path,
+                database,
+                catalog,
+                scannedCfs,
+                options.blockCache(),
+                options::forFiles,
+                files));
     blockReader.setEnabled(config.blockReader());
     options.walSync().onOpened(database);
     CorruptionReports.addListener(integrity);
@@ -304,7 +311,9 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public Optional<SparseRange> findDeletedSpace() {
-    calls.run("failed to look for garbage in blob files", () -> blobGarbage.updateAgeCutoff(liveOptions.current()));
+    calls.run(
+        "failed to look for garbage in blob files",
+        () -> blobGarbage.updateAgeCutoff(liveOptions.current()));
     return calls
         .get("failed to look for deleted data", deletedSpace::nextRange)
         .filter(range -> !liveOptions.current().of(range.cf()).disableAutoCompactions());

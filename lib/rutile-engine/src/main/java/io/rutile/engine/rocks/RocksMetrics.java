@@ -214,8 +214,7 @@ final class RocksMetrics {
       sample.gauge("num_running_" + running, count);
     }
     sample.gauge("block_cache_size_bytes", options.blockCache().getUsage(), "cf", "all");
-    sample.stalls.forEach(
-        (type, count) -> sample.gauge("write_stall_reason", count, "type", type));
+    sample.stalls.forEach((type, count) -> sample.gauge("write_stall_reason", count, "type", type));
     options
         .compactions()
         .forEach((cause, count) ->
@@ -275,8 +274,7 @@ final class RocksMetrics {
         name,
         "type",
         "readers-mem");
-    sample.gauge(
-        "estimate_num_keys", sample.property(cf, "rocksdb.estimate-num-keys"), "cf", name);
+    sample.gauge("estimate_num_keys", sample.property(cf, "rocksdb.estimate-num-keys"), "cf", name);
     long pending = sample.property(cf, "rocksdb.estimate-pending-compaction-bytes");
     sample.pendingCompactionBytes += pending;
     sample.gauge("pending_compaction_bytes", pending, "cf", name);
@@ -307,7 +305,9 @@ final class RocksMetrics {
 
   private void readCompression(Level level, long files, Sample sample) throws RocksDBException {
     Compression cached = compressions.get(level);
-    if (cached == null || files <= MAX_FILES_ALWAYS_MEASURED || Math.abs(files - cached.files) > files / 10) {
+    if (cached == null
+        || files <= MAX_FILES_ALWAYS_MEASURED
+        || Math.abs(files - cached.files) > files / 10) {
       String ratio =
           database.getProperty(
               cfHandles[level.cf.ordinal()], "rocksdb.compression-ratio-at-level" + level.number);

@@ -112,11 +112,14 @@ final class RocksOpener {
    * flushing each column family. After a crash between those steps, recovery mistakes the partial
    * record for lost data.
    *
-   * @param onlyPartialRecords whether partial records are the only invalid ones in the WAL. The retry
-   *     requires this, because the mode that ignores them would also ignore a corrupt length
+   * @param onlyPartialRecords whether partial records are the only invalid ones in the WAL. The
+   *     retry requires this, because the mode that ignores them would also ignore a corrupt length
    */
   private static OpenedDatabase openDatabase(
-      Path path, RocksOptions options, List<ColumnFamilyDescriptor> descriptors, boolean onlyPartialRecords) {
+      Path path,
+      RocksOptions options,
+      List<ColumnFamilyDescriptor> descriptors,
+      boolean onlyPartialRecords) {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       RocksDB database = RocksDB.open(options.database(), path.toString(), descriptors, handles);
@@ -229,7 +232,8 @@ final class RocksOpener {
       for (Cf cf : Cf.values()) {
         int number = opened.cfHandles[cf.ordinal()].getID();
         if (number != cf.ordinal()) {
-          throw invalidDirectory(path, "column family " + cf.wireName() + " has unexpected ID " + number);
+          throw invalidDirectory(
+              path, "column family " + cf.wireName() + " has unexpected ID " + number);
         }
       }
       options.wal().check(opened.database.getLatestSequenceNumber());

@@ -123,7 +123,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   private GuardedIterator rangeIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    if (!options.fillCache() || options.readaheadBytes() > 0 || !IteratorBounds.canHold(lower, upper)) {
+    if (!options.fillCache()
+        || options.readaheadBytes() > 0
+        || !IteratorBounds.canHold(lower, upper)) {
       return engine().open(cf, lower, upper, options, snapshot);
     }
     int pool = poolOf(RANGE_POOLS + cf.ordinal());
@@ -154,7 +156,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     try {
       RocksCursor cursor = takeIdle(pool);
       if (cursor == null) {
-        cursor = engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, cursorKind);
+        cursor =
+            engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, cursorKind);
       }
       return new PooledPrefixCursor(this, cf, pool, cursor);
     } finally {

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  */
 final class WalArchive {
   /**
-   * A nonzero TTL turns archiving on. RocksDB deletes expired files itself if {@link #deleteArchivedFiles} is not
-   * called.
+   * A nonzero TTL turns archiving on. RocksDB deletes expired files itself if {@link
+   * #deleteArchivedFiles} is not called.
    */
   static final long TTL_SECONDS = 60;
 

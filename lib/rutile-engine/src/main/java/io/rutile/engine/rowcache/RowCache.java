@@ -79,7 +79,8 @@ public final class RowCache implements CachedRows, WriteTracker {
     Arrays.setAll(shards, i -> new RowShard(marks, capacityBytes / count, RowPage::new));
     this.offeredOnce =
         new byte
-            [Integer.highestOneBit(Math.clamp(capacityBytes / EXPECTED_ROW_BYTES, 1, MAX_ADMISSION_SLOTS))];
+            [Integer.highestOneBit(
+                Math.clamp(capacityBytes / EXPECTED_ROW_BYTES, 1, MAX_ADMISSION_SLOTS))];
   }
 
   @Override
@@ -161,7 +162,8 @@ public final class RowCache implements CachedRows, WriteTracker {
       TouchedRows.Put put = touched.puts[i];
       if (put != null && put.sizeBytes() <= MAX_ROW_BYTES) {
         long hash = touched.hashes[i];
-        shardOf(hash).offer(startTime, /* byWriter= */ true, hash, Cf.DEFAULT, put.key(), put.row());
+        shardOf(hash)
+            .offer(startTime, /* byWriter= */ true, hash, Cf.DEFAULT, put.key(), put.row());
       }
     }
   }

@@ -77,7 +77,9 @@ final class RowPage {
   }
 
   int size(int offset) {
-    return KEY_OFFSET + bytes.getChar(offset + KEY_LENGTH_OFFSET) + bytes.getChar(offset + VALUE_LENGTH_OFFSET);
+    return KEY_OFFSET
+        + bytes.getChar(offset + KEY_LENGTH_OFFSET)
+        + bytes.getChar(offset + VALUE_LENGTH_OFFSET);
   }
 
   /** Frees all space. The rows stay readable, and can be reinserted in their original order. */

@@ -106,7 +106,8 @@ final class RowShard {
       if (makeRoom(size, !byWriter)) {
         subtractLiveBytes(
             locations.put(
-                (int) hash, currentPage * RowPage.BYTES + pages.get(currentPage).add(cf, key, row)));
+                (int) hash,
+                currentPage * RowPage.BYTES + pages.get(currentPage).add(cf, key, row)));
         liveBytes += size;
       }
     } finally {

@@ -65,7 +65,8 @@ final class LockIndex {
             engine.write(batch, false);
           } catch (RuntimeException e) {
             update(current ->
-                current.withPutsOf(batch)); // Add the keys again: another lane may have merged them into an
+                current.withPutsOf(
+                    batch)); // Add the keys again: another lane may have merged them into an
             // unknown range meanwhile.
             throw e;
           }

@@ -3,8 +3,8 @@ package io.rutile.engine.staging;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
-import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.LookAheadBatch;
 import org.jspecify.annotations.Nullable;
 
 /** An engine's in-place cursor with staged changes on top. Owned by one thread. */

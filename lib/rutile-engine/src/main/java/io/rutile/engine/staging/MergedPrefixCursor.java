@@ -82,7 +82,8 @@ final class MergedPrefixCursor implements PrefixCursor {
   }
 
   private boolean hasPrefix(byte[] key) {
-    return key.length >= targetPrefixLength && Arrays.equals(key, 0, targetPrefixLength, target, 0, targetPrefixLength);
+    return key.length >= targetPrefixLength
+        && Arrays.equals(key, 0, targetPrefixLength, target, 0, targetPrefixLength);
   }
 
   @Override

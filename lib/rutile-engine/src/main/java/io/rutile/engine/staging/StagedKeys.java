@@ -24,13 +24,11 @@ record StagedKeys(SortedTree<Change> lane, @Nullable StagedKeys others) {
     return max(lane.last(), others == null ? null : others.last());
   }
 
-  private static @Nullable Node<Change> min(
-      @Nullable Node<Change> a, @Nullable Node<Change> b) {
+  private static @Nullable Node<Change> min(@Nullable Node<Change> a, @Nullable Node<Change> b) {
     return b == null || (a != null && Bytes.compare(a.key, b.key) < 0) ? a : b;
   }
 
-  private static @Nullable Node<Change> max(
-      @Nullable Node<Change> a, @Nullable Node<Change> b) {
+  private static @Nullable Node<Change> max(@Nullable Node<Change> a, @Nullable Node<Change> b) {
     return b == null || (a != null && Bytes.compare(a.key, b.key) > 0) ? a : b;
   }
 }

@@ -27,7 +27,10 @@ final class StagedSnapshot implements EngineSnapshot {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   StagedSnapshot(
-      StagedEngine owner, SharedSnapshots.SharedSnapshot shared, StagingArea staged, StoredLocks locks) {
+      StagedEngine owner,
+      SharedSnapshots.SharedSnapshot shared,
+      StagingArea staged,
+      StoredLocks locks) {
     this.owner = owner;
     this.shared = shared;
     this.stored = shared.snapshot;

@@ -65,7 +65,8 @@ final class StagingArea {
     boolean unbounded = lower.length == 0 && upper.length == 0;
     StagedKeys found = null;
     for (int remaining = usedLanes; remaining != 0; remaining &= remaining - 1) {
-      SortedTree<StagedChanges.Change> tree = lanes[Integer.numberOfTrailingZeros(remaining)].of(cf);
+      SortedTree<StagedChanges.Change> tree =
+          lanes[Integer.numberOfTrailingZeros(remaining)].of(cf);
       if (unbounded ? tree.size() > 0 : tree.hasKeyIn(lower, upper)) {
         found = new StagedKeys(tree, found);
       }

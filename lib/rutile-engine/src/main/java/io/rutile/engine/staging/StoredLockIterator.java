@@ -47,7 +47,8 @@ final class StoredLockIterator implements EngineIterator {
 
   @Override
   public boolean seek(byte[] target) {
-    return moveToFirstLock(keys.ceilingEntry(Bytes.compare(target, lower) < 0 ? lower : target), true);
+    return moveToFirstLock(
+        keys.ceilingEntry(Bytes.compare(target, lower) < 0 ? lower : target), true);
   }
 
   @Override

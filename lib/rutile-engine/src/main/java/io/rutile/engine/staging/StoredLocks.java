@@ -193,7 +193,8 @@ final class StoredLocks {
     byte[] to = end;
     SortedTree.Node<UnknownRange> before = unknown.floorEntry(start);
     if (unknown.size()
-        > maxKeys / COLLAPSE_DIVISOR) { // There are too many unknown ranges, so merge this one with a
+        > maxKeys
+            / COLLAPSE_DIVISOR) { // There are too many unknown ranges, so merge this one with a
       // neighbor.
       from = before == null ? from : before.key;
       to = before == null ? largerEnd(to, Objects.requireNonNull(unknown.first()).value.end) : to;

@@ -90,7 +90,8 @@ public final class AccessControl implements ServerInterceptor {
     // Registered before the first check, so that no update falls between the two.
     streams.add(guarded);
     Context context =
-        Context.current().withValues(Caller.CURRENT_STREAM, caller, BYPASS, guarded::passesUnchanged);
+        Context.current()
+            .withValues(Caller.CURRENT_STREAM, caller, BYPASS, guarded::passesUnchanged);
     Context outer = context.attach();
     try {
       return guarded.start(headers, next);

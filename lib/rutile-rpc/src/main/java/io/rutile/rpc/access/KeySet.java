@@ -65,7 +65,10 @@ public final class KeySet {
 
   /** The parts of a range that are in this set, in key order. */
   public List<KeyRange> intersect(KeyRange range) {
-    return ranges().stream().map(range::intersection).filter(overlap -> !overlap.isEmpty()).toList();
+    return ranges().stream()
+        .map(range::intersection)
+        .filter(overlap -> !overlap.isEmpty())
+        .toList();
   }
 
   private static boolean extendsTo(KeyRange range, byte[] end) {

@@ -51,7 +51,11 @@ public final class BufferAccount extends CountingAllocator {
    */
   private int uncheckedBytes = CHECK_INTERVAL_BYTES;
 
-  BufferAccount(NetworkBuffers networkBuffers, @Nullable BufferAccount parent, int streamId, Runnable onEvicted) {
+  BufferAccount(
+      NetworkBuffers networkBuffers,
+      @Nullable BufferAccount parent,
+      int streamId,
+      Runnable onEvicted) {
     this.networkBuffers = networkBuffers;
     this.connection = parent == null ? this : parent;
     this.calls = parent == null ? ConcurrentHashMap.newKeySet() : parent.calls;

@@ -41,7 +41,8 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
    * @param dataDir a directory on the disk whose usage is reported
    * @param blockingExecutor the executor for file reads
    */
-  public DiagnosticsService(Supplier<Optional<Path>> logFile, Path dataDir, Executor blockingExecutor) {
+  public DiagnosticsService(
+      Supplier<Optional<Path>> logFile, Path dataDir, Executor blockingExecutor) {
     this.logFile = logFile;
     this.blockingExecutor = blockingExecutor;
     this.machine = new MachineInfo(Path.of("/proc"), dataDir);
@@ -91,7 +92,8 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     Optional<Path> file = logFile.get();
     try {
       LogSearch search = new LogSearch(request);
-      boolean searchable = file.isPresent() && request.getTarget() == SearchLogRequest.Target.Normal;
+      boolean searchable =
+          file.isPresent() && request.getTarget() == SearchLogRequest.Target.Normal;
       for (Path path : searchable ? LogSearch.files(file.orElseThrow()) : List.<Path>of()) {
         if (!search.run(path, responses::add)) {
           return;

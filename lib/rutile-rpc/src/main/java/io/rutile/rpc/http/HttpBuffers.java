@@ -30,6 +30,8 @@ record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
    */
   long chargeFor(HttpResponse response) {
     int length = response.body().length;
-    return length <= MAX_UNCHARGED_RESPONSE_BYTES ? 0 : Math.min(length, responses.limitBytes() / 2);
+    return length <= MAX_UNCHARGED_RESPONSE_BYTES
+        ? 0
+        : Math.min(length, responses.limitBytes() / 2);
   }
 }

@@ -230,7 +230,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
 
   private HttpResponse dispatch(HttpRequest request) {
     HttpResponse errorResponse = guard.check(router, request);
-    return errorResponse == null ? GzipResponses.encode(request, router.handle(request)) : errorResponse;
+    return errorResponse == null
+        ? GzipResponses.encode(request, router.handle(request))
+        : errorResponse;
   }
 
   private static ChannelFuture respond(

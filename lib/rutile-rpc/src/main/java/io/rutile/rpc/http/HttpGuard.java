@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param name the name in that certificate; null without TLS
  * @param access null if the server has no access control
  */
-record HttpGuard(boolean certificateAllowed, @Nullable String name, @Nullable AccessControl access) {
+record HttpGuard(
+    boolean certificateAllowed, @Nullable String name, @Nullable AccessControl access) {
   private static final HttpResponse CERTIFICATE_NOT_ALLOWED =
       HttpResponse.text(403, "the client certificate is not allowed by this server");
 
@@ -25,7 +26,8 @@ record HttpGuard(boolean certificateAllowed, @Nullable String name, @Nullable Ac
     if (tls == null) {
       return new HttpGuard(true, null, null);
     }
-    boolean certificateAllowed = session != null && PeerNames.isAllowed(session, tls.files().allowedNames());
+    boolean certificateAllowed =
+        session != null && PeerNames.isAllowed(session, tls.files().allowedNames());
     return new HttpGuard(certificateAllowed, PeerNames.name(session), access);
   }
 

@@ -121,7 +121,9 @@ public final class HttpServer implements AutoCloseable {
         channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
         return;
       }
-      channel.pipeline().addLast(new SslHandler(tls.httpServerContext().newEngine(channel.alloc())));
+      channel
+          .pipeline()
+          .addLast(new SslHandler(tls.httpServerContext().newEngine(channel.alloc())));
       channel.pipeline().addLast(new AfterHandshake(http));
     }
   }

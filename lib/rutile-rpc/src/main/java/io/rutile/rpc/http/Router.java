@@ -161,7 +161,8 @@ public final class Router {
     }
   }
 
-  private static @Nullable Node find(Node node, List<String> segments, int index, List<String> values) {
+  private static @Nullable Node find(
+      Node node, List<String> segments, int index, List<String> values) {
     if (index == segments.size()) {
       return node.routes.isEmpty() ? null : node;
     }

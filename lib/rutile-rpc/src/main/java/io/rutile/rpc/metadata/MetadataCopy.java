@@ -96,7 +96,8 @@ public record MetadataCopy(
       long clusterId = in.readLong();
       long storeId = in.readLong();
       Observation seen =
-          new Observation(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+          new Observation(
+              in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
       Policy policy = Policy.parseFrom(read(in));
       Map<Long, Long> safePoints = new HashMap<>();
       for (int remaining = in.readInt(); remaining > 0; remaining--) {

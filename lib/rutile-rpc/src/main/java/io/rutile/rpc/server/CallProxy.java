@@ -49,7 +49,8 @@ public final class CallProxy {
             CallOptions.DEFAULT
                 .withOnReadyThreshold(ON_READY_THRESHOLD_BYTES)
                 .withStreamTracerFactory(new InboundSizeTracer(partialResponse)));
-    ResponseRelay<Q, R> relay = new ResponseRelay<>(call, outgoing, memory, partialResponse, windowBytes);
+    ResponseRelay<Q, R> relay =
+        new ResponseRelay<>(call, outgoing, memory, partialResponse, windowBytes);
     CallerChain.append(headers, call);
     outgoing.start(relay, headers);
     outgoing.request(1);

@@ -100,8 +100,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
         method.toBuilder(new RawBytesMarshaller(), method.getResponseMarshaller())
             .setSchemaDescriptor(method.getSchemaDescriptor())
             .build(),
-        ServerCalls.asyncClientStreamingCall(
-            call -> new ChunkStream<>(marshaller, sinks.get(), call, executor, memory, streams).open()));
+        ServerCalls.asyncClientStreamingCall(call ->
+            new ChunkStream<>(marshaller, sinks.get(), call, executor, memory, streams).open()));
   }
 
   private static final class RawBytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {

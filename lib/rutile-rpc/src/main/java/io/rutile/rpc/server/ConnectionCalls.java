@@ -289,7 +289,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     ctx.channel().config().setAllocator(call.buffers);
     OPENING.set(call);
     try {
-      super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+      super.onHeadersRead(
+          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     } finally {
       OPENING.set(null);
       ctx.channel().config().setAllocator(account);

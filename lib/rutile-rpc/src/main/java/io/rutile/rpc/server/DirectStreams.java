@@ -85,7 +85,9 @@ final class DirectStreams extends ChannelDuplexHandler {
       @Override
       public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
         DirectStreams reading = READING.get();
-        return reading != null && methods.contains(method) ? reading.registerNewestStream() : NO_TRACER;
+        return reading != null && methods.contains(method)
+            ? reading.registerNewestStream()
+            : NO_TRACER;
       }
     };
   }
@@ -155,7 +157,8 @@ final class DirectStreams extends ChannelDuplexHandler {
         && length <= DirectFrames.MAX_PAYLOAD_BYTES
         && direct.tryReceive(bytes, payload, length)) {
       bytes.readerIndex(payload + length);
-      unackedBytes = maybeSendWindowUpdate(Http2CodecUtil.CONNECTION_STREAM_ID, unackedBytes + length);
+      unackedBytes =
+          maybeSendWindowUpdate(Http2CodecUtil.CONNECTION_STREAM_ID, unackedBytes + length);
     } else {
       grpcMustRead = false;
       direct.onPassedToGrpc(length);

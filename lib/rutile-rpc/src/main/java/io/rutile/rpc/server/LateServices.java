@@ -63,7 +63,8 @@ final class LateServices extends HandlerRegistry {
   }
 
   /** Ignores the messages of a refused call. */
-  private static final class DiscardingMarshaller implements MethodDescriptor.Marshaller<InputStream> {
+  private static final class DiscardingMarshaller
+      implements MethodDescriptor.Marshaller<InputStream> {
     @Override
     public InputStream stream(InputStream value) {
       return value;

@@ -25,7 +25,8 @@ final class MalformedRequestLogFilter implements Filter {
   /**
    * Where gRPC logs handlers' exceptions. A strong reference keeps it from being garbage-collected.
    */
-  private static final Logger GRPC_LOGGER = Logger.getLogger("io.grpc.internal.SerializingExecutor");
+  private static final Logger GRPC_LOGGER =
+      Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
   private final Clock clock;
   private final Consumer<String> logger;

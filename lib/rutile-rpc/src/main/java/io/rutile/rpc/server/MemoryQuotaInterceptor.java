@@ -25,7 +25,8 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     CallMemory memory = CallMemory.current();
     if (quota.isExhausted() && !memory.buffers.isPeer()) {
-      call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.quotaExceededMessage()), new Metadata());
+      call.close(
+          Status.RESOURCE_EXHAUSTED.withDescription(quota.quotaExceededMessage()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
     ReservingCall<Q, R> responses = new ReservingCall<>(call, memory.buffers);

@@ -171,7 +171,11 @@ public final class OversizedBatches {
     }
 
     byte[] finish(int maxBytes) throws InvalidProtocolBufferException {
-      require(state == ParseState.TAG && varintBytes == 0 && remainingFieldBytes == 0 && kept.size() <= maxBytes);
+      require(
+          state == ParseState.TAG
+              && varintBytes == 0
+              && remainingFieldBytes == 0
+              && kept.size() <= maxBytes);
       return kept.toByteArray();
     }
 

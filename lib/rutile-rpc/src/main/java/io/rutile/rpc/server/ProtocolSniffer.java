@@ -59,7 +59,8 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
       handler.setDiscardAfterReads(1); // keeps its buffer small
       ctx.pipeline().addBefore(ctx.name(), null, handler);
     }
-    timeout = ctx.executor().schedule(() -> ctx.close(), FIRST_BYTES_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    timeout =
+        ctx.executor().schedule(() -> ctx.close(), FIRST_BYTES_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
@@ -81,7 +82,8 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
       return;
     }
     int start = in.readerIndex();
-    boolean http2 = in.getByte(start) == 'P' && in.getByte(start + 1) == 'R' && in.getByte(start + 2) == 'I';
+    boolean http2 =
+        in.getByte(start) == 'P' && in.getByte(start + 1) == 'R' && in.getByte(start + 2) == 'I';
     if (timeout != null) {
       timeout.cancel(false);
     }
@@ -123,8 +125,10 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     event = InternalProtocolNegotiationEvent.withAttributes(event, attributes.build());
     ctx.pipeline()
         .addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
-    new ConnectionCalls(grpc, Objects.requireNonNull(account), negotiator.calls()).install(ctx.channel());
-    negotiator.beforeGrpc()
+    new ConnectionCalls(grpc, Objects.requireNonNull(account), negotiator.calls())
+        .install(ctx.channel());
+    negotiator
+        .beforeGrpc()
         .apply(grpc)
         .forEach(handler -> ctx.pipeline().addAfter(ctx.name(), null, handler));
     ctx.fireUserEventTriggered(event);

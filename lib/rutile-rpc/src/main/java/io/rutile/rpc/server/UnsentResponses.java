@@ -43,7 +43,8 @@ public final class UnsentResponses {
   }
 
   public void charge(long bytes) {
-    if (callBytes.getAndAccumulate(bytes, (current, delta) -> current == ENDED ? ENDED : current + delta)
+    if (callBytes.getAndAccumulate(
+            bytes, (current, delta) -> current == ENDED ? ENDED : current + delta)
         != ENDED) {
       connectionBytes.addAndGet(bytes);
       quota.charge(bytes);

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 class MalformedRequestLogFilterTest {
   private final ManualClock clock = new ManualClock(0);
   private final List<String> lines = new ArrayList<>();
-  private final MalformedRequestLogFilter filter = new MalformedRequestLogFilter(clock, lines::add, null);
+  private final MalformedRequestLogFilter filter =
+      new MalformedRequestLogFilter(clock, lines::add, null);
 
   @Test
   void logsOneThrottledLine() {
@@ -37,7 +38,8 @@ class MalformedRequestLogFilterTest {
     assertThat(filter.isLoggable(bug)).isTrue();
     assertThat(filter.isLoggable(event(Status.INTERNAL.asRuntimeException()))).isTrue();
     assertThat(lines).isEmpty();
-    assertThat(new MalformedRequestLogFilter(clock, lines::add, event -> false).isLoggable(bug)).isFalse();
+    assertThat(new MalformedRequestLogFilter(clock, lines::add, event -> false).isLoggable(bug))
+        .isFalse();
   }
 
   private static LogRecord malformed() {

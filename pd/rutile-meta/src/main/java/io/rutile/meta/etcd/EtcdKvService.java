@@ -35,7 +35,8 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
       out.onError(EtcdNode.toStatus(e));
       return;
     }
-    ScanLimiter.runLimitedIf(!request.getRangeEnd().isEmpty(), () -> EtcdNode.reply(out, () -> read(request)));
+    ScanLimiter.runLimitedIf(
+        !request.getRangeEnd().isEmpty(), () -> EtcdNode.reply(out, () -> read(request)));
   }
 
   private RangeResponse read(RangeRequest request) {
@@ -49,7 +50,8 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
         out,
         () -> {
           TxnCheck.check(request);
-          ResponseOp response = commitSingleOp(RequestOp.newBuilder().setRequestPut(request).build());
+          ResponseOp response =
+              commitSingleOp(RequestOp.newBuilder().setRequestPut(request).build());
           PutResponse put = response.getResponsePut();
           return put.toBuilder().setHeader(node.header(put.getHeader())).build();
         });

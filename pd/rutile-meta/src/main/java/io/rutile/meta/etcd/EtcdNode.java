@@ -111,7 +111,8 @@ public final class EtcdNode {
   static StatusRuntimeException toStatus(Throwable failure) {
     return switch (failure) {
       case StatusRuntimeException status -> status;
-      case CompletionException wrapper when wrapper.getCause() != null -> toStatus(wrapper.getCause());
+      case CompletionException wrapper when wrapper.getCause() != null ->
+          toStatus(wrapper.getCause());
       case MetaStoreException storeError -> {
         Status.Code code =
             switch (storeError.kind()) {

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * A {@link PeerTransport} over gRPC. It has one stream of frames to each member, and a separate
  * call for each snapshot, whose outcome it reports to Raft.
  *
- * <p>{@link #send} and {@link #updateMembers} are called by the store's thread, {@link #publish} by any.
+ * <p>{@link #send} and {@link #updateMembers} are called by the store's thread, {@link #publish} by
+ * any.
  */
 public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
   private static final long PUBLISH_TIMEOUT_SECONDS = 5;
@@ -47,7 +48,8 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
     MemberChannels memberChannels = new MemberChannels(channels, self);
     this.links =
         new PeerLinks<>(
-            self.memberId(), (id, address) -> new PeerLink(id, address, memberChannels, linkListener));
+            self.memberId(),
+            (id, address) -> new PeerLink(id, address, memberChannels, linkListener));
     this.probes = probes;
     probes.start(links::all);
   }

@@ -83,10 +83,12 @@ public final class MemberIdentity {
   @Nullable String describeMismatch(long group, long cluster, long to) {
     long localClusterId = clusterId();
     if (cluster != 0 && localClusterId != 0 && cluster != localClusterId) {
-      return IdentityCheck.mismatchMessage("cluster", Long.toUnsignedString(cluster), localClusterId);
+      return IdentityCheck.mismatchMessage(
+          "cluster", Long.toUnsignedString(cluster), localClusterId);
     }
     if (group != groupId) {
-      return IdentityCheck.mismatchMessage("cluster", "group " + Long.toUnsignedString(group), groupId);
+      return IdentityCheck.mismatchMessage(
+          "cluster", "group " + Long.toUnsignedString(group), groupId);
     }
     return to == memberId
         ? null

@@ -39,8 +39,8 @@ public final class PeerAdmission {
   private final Consumer<String> onListedInOtherGroup;
 
   /**
-   * @param onListedInOtherGroup called with a sender's peer URL if the sender belongs to another group,
-   *     in which a member with this member's name and peer URL has run; must not block
+   * @param onListedInOtherGroup called with a sender's peer URL if the sender belongs to another
+   *     group, in which a member with this member's name and peer URL has run; must not block
    */
   public PeerAdmission(
       RaftMetaStore store,
@@ -75,7 +75,8 @@ public final class PeerAdmission {
     }
     boolean wellFormed = !snapshot || frame.getMessagesCount() == 1;
     for (Message message : frame.getMessagesList()) {
-      String mismatch = self.describeMismatch(frame.getGroupId(), frame.getClusterId(), message.getTo());
+      String mismatch =
+          self.describeMismatch(frame.getGroupId(), frame.getClusterId(), message.getTo());
       if (mismatch != null) {
         return toStatus(mismatch);
       }

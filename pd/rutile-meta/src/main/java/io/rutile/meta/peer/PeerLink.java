@@ -128,7 +128,8 @@ final class PeerLink implements PeerLinks.Link {
       }
     }
     listener.onUnreachable(memberId);
-    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS).execute(this::endBackoff);
+    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS)
+        .execute(this::endBackoff);
   }
 
   private synchronized void endBackoff() {

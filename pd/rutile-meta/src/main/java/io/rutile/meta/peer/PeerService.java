@@ -95,7 +95,8 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
 
     @Override
     public void onNext(SnapshotFileChunk chunk) {
-      if (ended || (snapshot == null && failIfNotOk(admission.admit(chunk.getFrame(), true), out))) {
+      if (ended
+          || (snapshot == null && failIfNotOk(admission.admit(chunk.getFrame(), true), out))) {
         ended = true;
         return;
       }

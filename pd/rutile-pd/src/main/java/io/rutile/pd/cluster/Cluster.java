@@ -361,8 +361,8 @@ public final class Cluster implements AutoCloseable {
    */
   public Optional<String> submit(AdminOperators.Request command) {
     return peerIds.retryIfExhausted(() ->
-        schedule(
-            coordinator -> Optional.ofNullable(AdminOperators.start(coordinator, image(), command))));
+        schedule(coordinator ->
+            Optional.ofNullable(AdminOperators.start(coordinator, image(), command))));
   }
 
   /** Records an upcoming split, so that the resulting regions are not merged for a while. */

@@ -284,7 +284,8 @@ public final class ClusterLoop implements AutoCloseable {
     if (known != null) {
       region = RegionReports.withMergedSizes(region, known, regions);
     }
-    nextImage = nextImage.withRegions(storage.put(regions, region)).withTime(clock.monotonicNanos());
+    nextImage =
+        nextImage.withRegions(storage.put(regions, region)).withTime(clock.monotonicNanos());
     if (coordinator != null) {
       coordinator.onRegion(nextImage, region);
     }

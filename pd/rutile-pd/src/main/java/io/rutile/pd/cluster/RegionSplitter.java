@@ -61,7 +61,8 @@ public final class RegionSplitter {
         Attempts.pauseAfter(attempt);
       }
     }
-    int percentage = splitKeys.isEmpty() ? 0 : (splitKeys.size() - pendingKeys.size()) * 100 / splitKeys.size();
+    int percentage =
+        splitKeys.isEmpty() ? 0 : (splitKeys.size() - pendingKeys.size()) * 100 / splitKeys.size();
     return new Outcome(percentage, regionIdsStartingAt(splitKeys));
   }
 

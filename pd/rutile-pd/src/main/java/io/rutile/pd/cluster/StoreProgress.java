@@ -174,7 +174,9 @@ public final class StoreProgress {
   /** The average progress of the stores with this action, or null if there are none. */
   public @Nullable Progress ofAction(String label) {
     List<Progress> matching =
-        published.values().stream().filter(progress -> progress.action.label.equals(label)).toList();
+        published.values().stream()
+            .filter(progress -> progress.action.label.equals(label))
+            .toList();
     if (matching.isEmpty()) {
       return null;
     }

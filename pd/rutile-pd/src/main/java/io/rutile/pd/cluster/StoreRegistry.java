@@ -141,7 +141,8 @@ public final class StoreRegistry {
     lock.lock();
     try {
       StoreInfo known = loop.image().store(copy.getId());
-      boolean permanentlyRemoved = copy.getState() == StoreState.Tombstone || copy.getPhysicallyDestroyed();
+      boolean permanentlyRemoved =
+          copy.getState() == StoreState.Tombstone || copy.getPhysicallyDestroyed();
       if (known == null) {
         if (!permanentlyRemoved) {
           checkAddress(copy, loop.image());

@@ -85,8 +85,10 @@ public final class ConfigStore {
     boolean progress = true;
     while (progress) {
       progress =
-          pending.entrySet()
-              .removeIf(item -> tryAccept(initial, accepted, Map.of(item.getKey(), item.getValue())));
+          pending
+              .entrySet()
+              .removeIf(
+                  item -> tryAccept(initial, accepted, Map.of(item.getKey(), item.getValue())));
     }
     pending.forEach((item, value) ->
         warnings.accept("the setting " + item + " = " + value + " has no effect in Rutile"));

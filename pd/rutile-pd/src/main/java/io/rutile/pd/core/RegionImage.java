@@ -149,7 +149,8 @@ public record RegionImage(
     RegionInfo known = byId.get(report.id());
     if (known == null || !known.hasSameRange(report)) {
       for (RegionInfo other : tree.overlaps(report.startKey(), report.endKey())) {
-        if (canSupersede(other, report) && report.epoch().getVersion() < other.epoch().getVersion()) {
+        if (canSupersede(other, report)
+            && report.epoch().getVersion() < other.epoch().getVersion()) {
           return "region is stale: " + report + ", overlaps " + other;
         }
       }
@@ -229,7 +230,9 @@ public record RegionImage(
   /** Drops the superseded regions that {@code earlier} already held, leaving holes. */
   public RegionImage expireSuperseded(SupersededRegions earlier) {
     SupersededRegions remaining = superseded.without(earlier);
-    return remaining == superseded ? this : new RegionImage(tree, byId, byStore, totalSizeMib, remaining);
+    return remaining == superseded
+        ? this
+        : new RegionImage(tree, byId, byStore, totalSizeMib, remaining);
   }
 
   private static LongTree<StoreRegions> reindexed(
@@ -240,7 +243,8 @@ public record RegionImage(
     LongTree<StoreRegions> changed = byStore;
     for (long storeId : touched) {
       StoreRegions.PeerRoles before = old == null ? null : StoreRegions.PeerRoles.of(old, storeId);
-      StoreRegions.PeerRoles after = updated == null ? null : StoreRegions.PeerRoles.of(updated, storeId);
+      StoreRegions.PeerRoles after =
+          updated == null ? null : StoreRegions.PeerRoles.of(updated, storeId);
       long oldSize = old == null ? 0 : old.sizeMib();
       long newSize = updated == null ? 0 : updated.sizeMib();
       if (oldSize == newSize && before != null && before.equals(after)) {

@@ -148,7 +148,8 @@ public record StoreInfo(
    * disks would never get beyond one replica.
    */
   public boolean isLowSpace(double lowSpaceRatio, StoreRegions regions) {
-    boolean exempt = regions.regionCount() < EXEMPT_REGION_COUNT && stats.getAvailable() > EXEMPT_FREE_BYTES;
+    boolean exempt =
+        regions.regionCount() < EXEMPT_REGION_COUNT && stats.getAvailable() > EXEMPT_FREE_BYTES;
     return !exempt && stats.getCapacity() > 0 && availableRatio() < 1 - lowSpaceRatio;
   }
 

@@ -70,15 +70,24 @@ public record StoreRegions(
       boolean isLeader = region.leaderStoreId() == storeId;
       boolean learner = !isLeader && RegionInfo.isLearner(peer);
       return new PeerRoles(
-          isLeader, !isLeader && !learner, learner, region.isPending(peer.getId()), peer.getIsWitness());
+          isLeader,
+          !isLeader && !learner,
+          learner,
+          region.isPending(peer.getId()),
+          peer.getIsWitness());
     }
   }
 
   /**
-   * Returns a copy in which one region's contribution has changed from {@code old} to {@code updated}.
+   * Returns a copy in which one region's contribution has changed from {@code old} to {@code
+   * updated}.
    */
   StoreRegions change(
-      long regionId, @Nullable PeerRoles old, long oldSize, @Nullable PeerRoles updated, long newSize) {
+      long regionId,
+      @Nullable PeerRoles old,
+      long oldSize,
+      @Nullable PeerRoles updated,
+      long newSize) {
     long leaderSize = leaderSizeMib;
     long size = regionSizeMib;
     int witnessCount = witnesses;
@@ -93,16 +102,21 @@ public record StoreRegions(
       witnessCount += updated.witness ? 1 : 0;
     }
     return new StoreRegions(
-        updateMembership(leaders, regionId, old != null && old.leader, updated != null && updated.leader),
-        updateMembership(followers, regionId, old != null && old.follower, updated != null && updated.follower),
-        updateMembership(learners, regionId, old != null && old.learner, updated != null && updated.learner),
-        updateMembership(pending, regionId, old != null && old.pending, updated != null && updated.pending),
+        updateMembership(
+            leaders, regionId, old != null && old.leader, updated != null && updated.leader),
+        updateMembership(
+            followers, regionId, old != null && old.follower, updated != null && updated.follower),
+        updateMembership(
+            learners, regionId, old != null && old.learner, updated != null && updated.learner),
+        updateMembership(
+            pending, regionId, old != null && old.pending, updated != null && updated.pending),
         leaderSize,
         size,
         witnessCount);
   }
 
-  private static LongTree<Boolean> updateMembership(LongTree<Boolean> set, long id, boolean wasMember, boolean isMember) {
+  private static LongTree<Boolean> updateMembership(
+      LongTree<Boolean> set, long id, boolean wasMember, boolean isMember) {
     if (wasMember == isMember) {
       return set;
     }

@@ -25,7 +25,9 @@ public final class StoreScores {
   public static double leaderScore(
       StoreInfo store, StoreRegions regions, ScheduleConfig config, long delta) {
     double load =
-        config.leaderSchedulePolicy().equals("size") ? regions.leaderSizeMib() : regions.leaderCount();
+        config.leaderSchedulePolicy().equals("size")
+            ? regions.leaderSizeMib()
+            : regions.leaderCount();
     return Math.max(0, load + delta) / Math.max(store.settings().leaderWeight(), MIN_WEIGHT);
   }
 
@@ -39,7 +41,11 @@ public final class StoreScores {
 
   /** The region score that the store would have with the given free space. */
   public static double regionScore(
-      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib, double freeBytes) {
+      StoreInfo store,
+      StoreRegions regions,
+      ScheduleConfig config,
+      long deltaMib,
+      double freeBytes) {
     return config.regionScoreFormulaVersion().equals("v1")
         ? scoreByThresholds(store, regions, config, deltaMib, freeBytes)
         : scoreBySpace(store, regions, config, deltaMib, freeBytes);
@@ -50,11 +56,16 @@ public final class StoreScores {
    * in between.
    */
   private static double scoreByThresholds(
-      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib, double freeBytes) {
+      StoreInfo store,
+      StoreRegions regions,
+      ScheduleConfig config,
+      long deltaMib,
+      double freeBytes) {
     double available = freeBytes / MIB;
     double capacity = store.stats().getCapacity() / MIB;
     double used = Math.max(0, capacity - available);
-    double amplification = used < 1 || regions.regionSizeMib() == 0 ? 1 : regions.regionSizeMib() / used;
+    double amplification =
+        used < 1 || regions.regionSizeMib() == 0 ? 1 : regions.regionSizeMib() / used;
     double highBound = (1 - config.highSpaceRatio()) * capacity;
     double lowBound = (1 - config.lowSpaceRatio()) * capacity;
     double availableAfter = available - deltaMib / amplification;
@@ -75,7 +86,11 @@ public final class StoreScores {
 
   /** Formula v2: weights the size more heavily as free space approaches the reserve. */
   private static double scoreBySpace(
-      StoreInfo store, StoreRegions regions, ScheduleConfig config, long deltaMib, double freeBytes) {
+      StoreInfo store,
+      StoreRegions regions,
+      ScheduleConfig config,
+      long deltaMib,
+      double freeBytes) {
     double available = freeBytes / GIB;
     double capacity = store.stats().getCapacity() / GIB;
     double size = Math.max(0, regions.regionSizeMib() + deltaMib);

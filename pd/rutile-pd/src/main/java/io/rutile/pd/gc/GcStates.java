@@ -75,7 +75,8 @@ public final class GcStates {
    * @param description a description of what holds the safe point back; empty if nothing does
    * @param blockerId the blocker's ID
    */
-  public record TxnAdvance(long oldSafePoint, long newSafePoint, String description, String blockerId) {}
+  public record TxnAdvance(
+      long oldSafePoint, long newSafePoint, String description, String blockerId) {}
 
   public long nowSeconds() {
     return clock.wallMillis() / 1000;
@@ -152,7 +153,8 @@ public final class GcStates {
     }
     Blocker blocker = lowestBlocker(keyspaceScope, unifiedTxn);
     if (!blocker.id().isEmpty()) {
-      throw cannotUnify(keyspace, "the cluster's safe point has passed its " + blocker.description());
+      throw cannotUnify(
+          keyspace, "the cluster's safe point has passed its " + blocker.description());
     }
     copyBarriers(keyspaceScope, unified);
   }
@@ -278,7 +280,8 @@ public final class GcStates {
       dropExpired(scope.barrierPrefix(paths));
       dropExpired(GcScope.globalBarrierPrefix(paths));
       Blocker blocker = lowestBlocker(scope, target);
-      long newSafePoint = Long.compareUnsigned(blocker.ts, oldSafePoint) < 0 ? oldSafePoint : blocker.ts;
+      long newSafePoint =
+          Long.compareUnsigned(blocker.ts, oldSafePoint) < 0 ? oldSafePoint : blocker.ts;
       if (newSafePoint != oldSafePoint) {
         meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(newSafePoint));
       }
@@ -296,7 +299,8 @@ public final class GcStates {
   public record Blocker(long ts, String description, String id) {}
 
   public Optional<Blocker> oldestBlocker(GcScope scope) {
-    return Optional.of(lowestBlocker(scope, TimeStamp.MAX)).filter(blocker -> !blocker.id.isEmpty());
+    return Optional.of(lowestBlocker(scope, TimeStamp.MAX))
+        .filter(blocker -> !blocker.id.isEmpty());
   }
 
   /** Whether a TiDB server, which runs GC itself, is registered in this scope. */

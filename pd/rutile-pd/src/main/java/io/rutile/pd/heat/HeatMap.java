@@ -28,7 +28,8 @@ public record HeatMap(
         columns.stream().map(HeatColumn::endMillis).toList(),
         IntStream.range(0, rows.size()).mapToObj(rows::start).toList(),
         columns.stream()
-            .map(column -> Arrays.stream(column.ratesOn(rows, kind)).mapToLong(Math::round).toArray())
+            .map(column ->
+                Arrays.stream(column.ratesOn(rows, kind)).mapToLong(Math::round).toArray())
             .toList());
   }
 

@@ -43,7 +43,8 @@ final class KeyAxis {
     double[] result = new double[target.size()];
     int first = 0;
     for (int range = 0; range < starts.length; range++) {
-      while (first + 1 < target.size() && Bytes.compare(target.starts[first + 1], starts[range]) <= 0) {
+      while (first + 1 < target.size()
+          && Bytes.compare(target.starts[first + 1], starts[range]) <= 0) {
         first++;
       }
       int last = first;
@@ -61,8 +62,8 @@ final class KeyAxis {
   }
 
   /**
-   * Returns an axis of at most {@code maxRanges} ranges. Adjacent ranges with little traffic are merged,
-   * and a busy range stays separate.
+   * Returns an axis of at most {@code maxRanges} ranges. Adjacent ranges with little traffic are
+   * merged, and a busy range stays separate.
    */
   KeyAxis downsample(double[] traffic, int maxRanges) {
     if (size() <= maxRanges) {

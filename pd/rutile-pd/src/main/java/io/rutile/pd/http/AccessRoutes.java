@@ -53,7 +53,8 @@ public final class AccessRoutes {
   }
 
   private HttpHandler change(
-      String successMessage, BiFunction<LeaderSession, Map<String, Object>, UnaryOperator<Policy>> edit) {
+      String successMessage,
+      BiFunction<LeaderSession, Map<String, Object>, UnaryOperator<Policy>> edit) {
     return leaderOnly.handler((session, request) -> {
       List<String> caller = requireCaller(request);
       Map<String, Object> body = request.body().length == 0 ? Map.of() : Body.object(request);

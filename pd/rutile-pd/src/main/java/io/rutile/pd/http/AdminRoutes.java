@@ -85,7 +85,8 @@ public final class AdminRoutes {
           default -> throw new HttpException(400, "action must be set or delete, not " + action);
         };
     SchedulerTable schedulers = session.cluster().schedulers();
-    schedulers.setRejectLeaderLabel(Body.text(body, "label-key"), Body.text(body, "label-value"), set);
+    schedulers.setRejectLeaderLabel(
+        Body.text(body, "label-key"), Body.text(body, "label-value"), set);
     return HttpResponse.json("The label property is updated.");
   }
 

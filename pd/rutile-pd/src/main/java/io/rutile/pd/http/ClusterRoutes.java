@@ -50,7 +50,9 @@ public final class ClusterRoutes {
         .get(V1 + "/min-resolved-ts/{id}", leaderOnly.handler(ClusterRoutes::storeMinResolvedTs))
         .allow(Right.CLIENT, V1 + "/min-resolved-ts", V1 + "/min-resolved-ts/{id}")
         .get(V1 + "/gc/safepoint", leaderOnly.scan(ClusterRoutes::safePoints))
-        .delete(V1 + "/gc/safepoint/{service}", leaderOnly.handler(ClusterRoutes::deleteServiceSafePoint))
+        .delete(
+            V1 + "/gc/safepoint/{service}",
+            leaderOnly.handler(ClusterRoutes::deleteServiceSafePoint))
         .post(V1 + "/admin/reset-ts", leaderOnly.handler(ClusterRoutes::resetTs))
         .get(AFFINITY_GROUPS, _ -> HttpResponse.json(Map.of("affinity_groups", Map.of())))
         .post(AFFINITY_GROUPS, ClusterRoutes::rejectAffinityGroups)
@@ -58,7 +60,10 @@ public final class ClusterRoutes {
         .get(KEYSPACES, leaderOnly.scan(ClusterRoutes::listKeyspaces))
         .get(KEYSPACES + "/{name}", leaderOnly.handler(ClusterRoutes::keyspace))
         .get(KEYSPACES + "/id/{id}", leaderOnly.handler(ClusterRoutes::keyspaceById))
-        .route("PATCH", KEYSPACES + "/{name}/config", leaderOnly.handler(ClusterRoutes::patchKeyspaceConfig))
+        .route(
+            "PATCH",
+            KEYSPACES + "/{name}/config",
+            leaderOnly.handler(ClusterRoutes::patchKeyspaceConfig))
         .put(KEYSPACES + "/{name}/state", leaderOnly.handler(ClusterRoutes::keyspaceState));
   }
 
@@ -261,7 +266,8 @@ public final class ClusterRoutes {
     if (!(body.get("config") instanceof Map<?, ?> changes)) {
       throw new HttpException(400, "config is missing");
     }
-    Map<?, ?> expected = body.get("preconditions") instanceof Map<?, ?> requested ? requested : Map.of();
+    Map<?, ?> expected =
+        body.get("preconditions") instanceof Map<?, ?> requested ? requested : Map.of();
     try {
       return HttpResponse.json(
           Json.keyspace(

@@ -86,7 +86,8 @@ public final class ConfigRoutes {
   }
 
   private static HttpResponse service(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(toJson(session.config().current()).getOrDefault("pd-server", Map.of()));
+    return HttpResponse.json(
+        toJson(session.config().current()).getOrDefault("pd-server", Map.of()));
   }
 
   private static HttpResponse change(LeaderSession session, HttpRequest request) {

@@ -48,7 +48,11 @@ public final class DashboardRoutes {
    * @param member the name of this member
    */
   public DashboardRoutes(
-      LeaderCycle cycle, LeaderOnlyHandlers leaderOnly, Clock clock, ServerPages servers, String member) {
+      LeaderCycle cycle,
+      LeaderOnlyHandlers leaderOnly,
+      Clock clock,
+      ServerPages servers,
+      String member) {
     this.cycle = cycle;
     this.leaderOnly = leaderOnly;
     this.clock = clock;

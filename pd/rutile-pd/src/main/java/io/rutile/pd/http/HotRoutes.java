@@ -150,7 +150,8 @@ public final class HotRoutes {
     Map<String, Object> rates = new LinkedHashMap<>();
     for (StoreInfo store : session.cluster().image().liveStores()) {
       rates.put(
-          String.valueOf(store.id()), Json.number(hot.reportedLoad(kind, store.id()).of(dimension)));
+          String.valueOf(store.id()),
+          Json.number(hot.reportedLoad(kind, store.id()).of(dimension)));
     }
     return rates;
   }

@@ -119,12 +119,14 @@ public final class Json {
     json.put("leader_count", regions.leaderCount());
     json.put("leader_weight", number(store.settings().leaderWeight()));
     json.put(
-        "leader_score", number(StoreScores.leaderScore(store, regions, image.config().schedule(), 0)));
+        "leader_score",
+        number(StoreScores.leaderScore(store, regions, image.config().schedule(), 0)));
     json.put("leader_size", regions.leaderSizeMib());
     json.put("region_count", regions.regionCount());
     json.put("region_weight", number(store.settings().regionWeight()));
     json.put(
-        "region_score", number(StoreScores.regionScore(store, regions, image.config().schedule(), 0)));
+        "region_score",
+        number(StoreScores.regionScore(store, regions, image.config().schedule(), 0)));
     json.put("region_size", regions.regionSizeMib());
     putIfNonZero(json, "learner_count", regions.learners().size());
     putIfNonZero(json, "witness_count", regions.witnesses());

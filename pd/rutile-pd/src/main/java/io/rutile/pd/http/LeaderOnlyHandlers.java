@@ -76,7 +76,8 @@ public final class LeaderOnlyHandlers {
       } catch (HttpException e) {
         throw e;
       } catch (RutileException e) {
-        if (e instanceof ClusterException clusterError && clusterError.type() == ErrorType.NOT_BOOTSTRAPPED) {
+        if (e instanceof ClusterException clusterError
+            && clusterError.type() == ErrorType.NOT_BOOTSTRAPPED) {
           return HttpResponse.bytes(
               500, "application/json; charset=utf-8", NOT_BOOTSTRAPPED.getBytes(UTF_8));
         }
@@ -93,7 +94,8 @@ public final class LeaderOnlyHandlers {
    */
   HttpHandler unlessFollowerAllowed(Function<HttpRequest, HttpResponse> responder) {
     HttpHandler leaderHandler = handler((_, request) -> responder.apply(request));
-    return request -> allowsFollower(request) ? responder.apply(request) : leaderHandler.handle(request);
+    return request ->
+        allowsFollower(request) ? responder.apply(request) : leaderHandler.handle(request);
   }
 
   static boolean allowsFollower(HttpRequest request) {
@@ -120,7 +122,8 @@ public final class LeaderOnlyHandlers {
   }
 
   private static int status(RutileException failure, String message) {
-    boolean isConfigError = failure instanceof ConfigException; // as in PD, an unknown setting is a 400
+    boolean isConfigError =
+        failure instanceof ConfigException; // as in PD, an unknown setting is a 400
     if (!isConfigError && (message.contains("not found") || message.contains("does not exist"))) {
       return 404;
     }

@@ -86,7 +86,8 @@ public final class OperatorRoutes {
         cluster.schedule(
             coordinator -> coordinator.operators().all().stream().filter(matcher).toList());
     List<List<Object>> pages =
-        Lists.transform(Lists.partition(all, PAGE_SIZE), page -> formatPage(cluster, page, asObjects));
+        Lists.transform(
+            Lists.partition(all, PAGE_SIZE), page -> formatPage(cluster, page, asObjects));
     return Json.streamed(Iterables.concat(pages).iterator());
   }
 

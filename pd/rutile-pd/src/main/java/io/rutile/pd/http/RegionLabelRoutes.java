@@ -86,7 +86,8 @@ public final class RegionLabelRoutes {
   private static HttpResponse patch(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(rejectTypos(request));
     RegionLabeler labeler = labeler(session);
-    List<RegionLabelRule> rulesToSet = Body.objects(body, "sets").stream().map(labeler::parse).toList();
+    List<RegionLabelRule> rulesToSet =
+        Body.objects(body, "sets").stream().map(labeler::parse).toList();
     List<String> deletes =
         body.get("deletes") instanceof List<?> ids
             ? ids.stream().map(String::valueOf).toList()

@@ -52,7 +52,8 @@ public final class RegionRoutes {
         .get(BY_KEY, leaderOnly.handler(RegionRoutes::byKey)) // the key is empty, or only slashes
         .get(BY_KEY + "/{key...}", leaderOnly.handler(RegionRoutes::byKey))
         .get(V1 + "/stats/region", leaderOnly.scan(RegionRoutes::statistics));
-    addTopRoute(router, "writeflow", Comparator.comparingLong(region -> region.flow().bytesWritten()));
+    addTopRoute(
+        router, "writeflow", Comparator.comparingLong(region -> region.flow().bytesWritten()));
     addTopRoute(router, "readflow", Comparator.comparingLong(region -> region.flow().bytesRead()));
     addTopRoute(router, "size", Comparator.comparingLong(RegionInfo::sizeMib));
     addTopRoute(router, "keys", Comparator.comparingLong(region -> region.flow().keys()));
@@ -118,7 +119,8 @@ public final class RegionRoutes {
     RegionImage image = regions(session);
     StoreRegions storeRegions = image.onStore(request.longPathParameter("id"));
     List<RegionInfo> found = new ArrayList<>();
-    for (var ids : List.of(storeRegions.leaders(), storeRegions.followers(), storeRegions.learners())) {
+    for (var ids :
+        List.of(storeRegions.leaders(), storeRegions.followers(), storeRegions.learners())) {
       ids.forEach((id, mark) -> {
         RegionInfo region = image.region(id);
         if (region != null) {
@@ -228,7 +230,10 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse histogram(
-      LeaderSession session, HttpRequest request, long minWidth, ToLongFunction<RegionInfo> measure) {
+      LeaderSession session,
+      HttpRequest request,
+      long minWidth,
+      ToLongFunction<RegionInfo> measure) {
     long step = Math.max(minWidth, request.longQueryParameter("bound", DEFAULT_BOUND * minWidth));
     TreeMap<Long, Integer> counts = new TreeMap<>();
     for (RegionInfo region : regions(session).tree().scan(new byte[0], new byte[0], 0)) {

@@ -1,9 +1,9 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.text.Texts;
+import io.rutile.pd.cluster.BatchScatterer;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.RegionSplitter;
-import io.rutile.pd.cluster.BatchScatterer;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
@@ -44,7 +44,8 @@ public final class RegionScheduleRoutes {
         .get(REGIONS + "/replicated", leaderOnly.scan(RegionScheduleRoutes::replicated))
         .post(REGIONS + "/scatter", leaderOnly.handler(RegionScheduleRoutes::scatter))
         .post(REGIONS + "/split", leaderOnly.handler(RegionScheduleRoutes::split))
-        .post(REGIONS + "/accelerate-schedule", leaderOnly.handler(RegionScheduleRoutes::accelerate))
+        .post(
+            REGIONS + "/accelerate-schedule", leaderOnly.handler(RegionScheduleRoutes::accelerate))
         .post(
             REGIONS + "/accelerate-schedule/batch",
             leaderOnly.handler(RegionScheduleRoutes::accelerateAll));
@@ -84,7 +85,8 @@ public final class RegionScheduleRoutes {
         session
             .cluster()
             .scatterer()
-            .scatter(regionIds, String.valueOf(body.getOrDefault("group", "")), retries(body), false);
+            .scatter(
+                regionIds, String.valueOf(body.getOrDefault("group", "")), retries(body), false);
     return HttpResponse.json(Map.of("processed-percentage", outcome.finishedPercentage()));
   }
 

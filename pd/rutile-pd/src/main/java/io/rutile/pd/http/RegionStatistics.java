@@ -139,7 +139,8 @@ final class RegionStatistics {
     for (long store : engines.keySet()) {
       statistics.leaders.addEmptyStore(store);
       statistics.peers.addEmptyStore(store);
-      List.of(written, readByLeaders, readByPeers).forEach(traffic -> traffic.add(store, Load.NONE));
+      List.of(written, readByLeaders, readByPeers)
+          .forEach(traffic -> traffic.add(store, Load.NONE));
     }
     for (RegionInfo region : regions) {
       statistics.add(region, engines);

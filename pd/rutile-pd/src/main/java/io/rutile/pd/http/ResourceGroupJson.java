@@ -89,7 +89,8 @@ final class ResourceGroupJson {
             .setName(Body.text(json, "name"))
             .setModeValue((int) number(json, "mode", GroupMode.values().length - 2L))
             .setPriority((int) number(json, "priority", Integer.MAX_VALUE));
-    Map<String, Object> limits = nestedObject(nestedObject(nestedObject(json, "r_u_settings"), "r_u"), "settings");
+    Map<String, Object> limits =
+        nestedObject(nestedObject(nestedObject(json, "r_u_settings"), "r_u"), "settings");
     group
         .getRUSettingsBuilder()
         .getRUBuilder()

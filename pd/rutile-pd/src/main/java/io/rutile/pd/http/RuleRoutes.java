@@ -70,7 +70,8 @@ public final class RuleRoutes {
     return leaderOnly.scan(ifEnabled(call));
   }
 
-  private static LeaderOnlyHandlers.SessionHandler ifEnabled(LeaderOnlyHandlers.SessionHandler call) {
+  private static LeaderOnlyHandlers.SessionHandler ifEnabled(
+      LeaderOnlyHandlers.SessionHandler call) {
     return (session, request) -> {
       if (!session.config().current().replication().enablePlacementRules()) {
         throw new HttpException(PRECONDITION_FAILED, "placement rules feature is disabled");

@@ -46,7 +46,8 @@ public final class SchedulerRoutes {
         .post(SETTINGS + "/{name}/config", leaderOnly.handler(SchedulerRoutes::configure))
         .put(SETTINGS + "/{name}/job", leaderOnly.handler(SchedulerRoutes::addJob))
         .delete(SETTINGS + "/{name}/job", leaderOnly.handler(SchedulerRoutes::cancelJob))
-        .delete(SETTINGS + "/{name}/delete/{store}", leaderOnly.handler(SchedulerRoutes::removeStore));
+        .delete(
+            SETTINGS + "/{name}/delete/{store}", leaderOnly.handler(SchedulerRoutes::removeStore));
   }
 
   /** A snapshot of a scheduler's status, taken on the loop's thread. */

@@ -79,7 +79,8 @@ public final class StoreRoutes {
       for (StoreInfo store : session.cluster().image().liveStores()) {
         if (labels.entrySet().stream()
             .anyMatch(label ->
-                hasLabel(store, String.valueOf(label.getKey()), String.valueOf(label.getValue())))) {
+                hasLabel(
+                    store, String.valueOf(label.getKey()), String.valueOf(label.getValue())))) {
           setLimit(session, store, change);
         }
       }
@@ -219,7 +220,9 @@ public final class StoreRoutes {
     Map<String, Object> json = Json.store(store, image);
     if (request.query().containsKey("missing-replicas")) {
       boolean addsPeers =
-          session.cluster().schedule(coordinator -> coordinator.makeUpDisabledReason(image) == null);
+          session
+              .cluster()
+              .schedule(coordinator -> coordinator.makeUpDisabledReason(image) == null);
       MissingReplicas missing =
           addsPeers
               ? MissingReplicas.of(
@@ -282,7 +285,8 @@ public final class StoreRoutes {
       throw new HttpException(500, "the label key " + labelKey + " does not exist");
     }
     session.cluster().setStoreLabels(id(request), kept, true);
-    return HttpResponse.json("The label " + labelKey + " is deleted for store " + id(request) + ".");
+    return HttpResponse.json(
+        "The label " + labelKey + " is deleted for store " + id(request) + ".");
   }
 
   private static HttpResponse setWeight(LeaderSession session, HttpRequest request) {

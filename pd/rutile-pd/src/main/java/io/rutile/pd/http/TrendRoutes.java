@@ -77,7 +77,9 @@ public final class TrendRoutes {
     }
     for (HotKind kind : HotKind.values()) {
       String kindName = HotRecord.kindName(kind);
-      json.put("hot_" + kindName + "_flow", coordinator.hot().hotPeerLoad(kind, store.id(), false).bytes());
+      json.put(
+          "hot_" + kindName + "_flow",
+          coordinator.hot().hotPeerLoad(kind, store.id(), false).bytes());
       List<Double> flows = new ArrayList<>();
       for (HotPeer peer : coordinator.hot().onStore(kind, store.id())) {
         flows.add(peer.load().bytes());

@@ -25,7 +25,8 @@ public final class UnsafeRoutes {
 
   public void addTo(Router router) {
     router
-        .post(FAILED_STORES, leaderOnly.handler((session, request) -> begin(session, request, false)))
+        .post(
+            FAILED_STORES, leaderOnly.handler((session, request) -> begin(session, request, false)))
         .post(
             FAILED_STORES + "/dry-run",
             leaderOnly.handler((session, request) -> begin(session, request, true)))

@@ -281,7 +281,8 @@ public final class Keyspaces {
    * Changes config items; a null value removes one.
    *
    * @param expected preconditions on the current values; null requires an item to be absent
-   * @param beforeGcSwitch receives the unchanged keyspace if {@link #usesKeyspaceLevelGc} is about to change
+   * @param beforeGcSwitch receives the unchanged keyspace if {@link #usesKeyspaceLevelGc} is about
+   *     to change
    * @throws ConfigConflictException if a precondition fails, in which case nothing changes
    */
   public KeyspaceMeta changeConfig(

@@ -242,7 +242,8 @@ public final class LeaderCycle implements AutoCloseable {
   private void load(long term, long id, MetaKv termMeta, Timestamps serving) {
     LeaderEnvironment environment =
         new LeaderEnvironment(clock, records, random, LeaderThreads.DEDICATED);
-    LeaderSession loaded = new LeaderSession(environment, term, id, termMeta, serving.oracle, config);
+    LeaderSession loaded =
+        new LeaderSession(environment, term, id, termMeta, serving.oracle, config);
     if (coldStart) {
       catchUpWithStores(loaded);
       serving.oracle.update();
@@ -342,7 +343,8 @@ public final class LeaderCycle implements AutoCloseable {
     }
   }
 
-  private void runHousekeeping(LeaderSession current, HistoryCompactor history, boolean checkPriority) {
+  private void runHousekeeping(
+      LeaderSession current, HistoryCompactor history, boolean checkPriority) {
     try {
       new CopyMerge(current).drainInbox();
       LeaderRecords.publishSkew(current.meta(), current.oracle().skewMillis());

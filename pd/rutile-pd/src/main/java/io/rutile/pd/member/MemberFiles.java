@@ -98,7 +98,8 @@ public final class MemberFiles {
   }
 
   static MessageFile<MetaSnapshot> snapshotFile(Path directory) {
-    return new MessageFile<>(snapshot(directory), MessageFile.SNAPSHOT_MAGIC, MetaSnapshot.parser());
+    return new MessageFile<>(
+        snapshot(directory), MessageFile.SNAPSHOT_MAGIC, MetaSnapshot.parser());
   }
 
   static Path snapshot(Path directory) {

@@ -104,12 +104,16 @@ public final class MemberPublisher implements AutoCloseable {
    */
   public CompletionStage<Void> publish() {
     Leadership leadership = store.leadership();
-    boolean leaderless = leadership.leaderId() == 0 || (leadership.leaderId() == self.getId() && !leadership.serving());
+    boolean leaderless =
+        leadership.leaderId() == 0
+            || (leadership.leaderId() == self.getId() && !leadership.serving());
     if (isPublished() || leaderless || store.isBlankInitialMember()) {
       return CompletableFuture.completedFuture(null);
     }
     MemberRecord record = peerUrlPublished ? withoutPeerUrls(self) : self;
-    return leadership.serving() ? store.updateMember(record) : leader.publish(leadership.leaderId(), record);
+    return leadership.serving()
+        ? store.updateMember(record)
+        : leader.publish(leadership.leaderId(), record);
   }
 
   private void awaitPublish() {

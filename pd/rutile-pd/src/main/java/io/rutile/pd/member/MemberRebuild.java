@@ -33,9 +33,9 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The other members remove this member. It does not vote on the removal, so the commit proves
  *       that the others have a majority and every entry, and makes its lost votes irrelevant. Until
- *       then its files are untouched. It first records the request in {@code pendingRemoval}, so that a
- *       start after a crash can distinguish this removal from a removal by an operator, which is
- *       final.
+ *       then its files are untouched. It first records the request in {@code pendingRemoval}, so
+ *       that a start after a crash can distinguish this removal from a removal by an operator,
+ *       which is final.
  *   <li>Its identity becomes {@link #RETIRED}, so that a start after a crash resumes here instead
  *       of creating a cluster. The old files move to {@code corrupt}, replacing any earlier ones.
  *   <li>It joins under a new ID, as a learner that is promoted once it has caught up.
@@ -89,7 +89,9 @@ public final class MemberRebuild {
     this.identity = tryLoad(identityFile).orElse(null);
     this.removingFile =
         new MessageFile<>(
-            self.directory().resolve(REMOVING_FILE), MessageFile.IDENTITY_MAGIC, MemberIdentity.parser());
+            self.directory().resolve(REMOVING_FILE),
+            MessageFile.IDENTITY_MAGIC,
+            MemberIdentity.parser());
     this.pendingRemoval = tryLoad(removingFile).orElse(null);
     var snapshot = MemberFiles.snapshotFile(self.directory());
     this.knownMembers =
@@ -194,7 +196,8 @@ public final class MemberRebuild {
       }
       return pendingRemoval;
     }
-    if (listed.getPeerURLsList().stream().anyMatch(peerUrl -> isRunningAt(calls, peerUrl, listed))) {
+    if (listed.getPeerURLsList().stream()
+        .anyMatch(peerUrl -> isRunningAt(calls, peerUrl, listed))) {
       throw cannotRebuild("another process is running as " + self.name());
     }
     MemberIdentity requested = JoinClient.identity(groupId, listed, list.getMembersList());

@@ -34,7 +34,11 @@ public record MemberSetup(long groupId, long memberId, Bootstrap bootstrap) {
    * @throws MetaStoreException MEMBER if the member has no identity and may do neither
    */
   public static MemberSetup loadOrCreate(
-      Path directory, Flags flags, boolean joins, boolean mayCreateCluster, Supplier<MemberIdentity> join) {
+      Path directory,
+      Flags flags,
+      boolean joins,
+      boolean mayCreateCluster,
+      Supplier<MemberIdentity> join) {
     MessageFile<MemberIdentity> file = identityFile(directory);
     MemberIdentity known = file.load();
     List<MemberRecord> initialMembers = initialMembers(flags, known);

@@ -50,7 +50,8 @@ public record Diagnosis(
             "An election takes a few seconds. If this lasts, restart the PD members that are down"
                 + " or repair the network between them. If a majority is lost for good, start a"
                 + " survivor with `--force-new-cluster`.");
-    return of(millis, List.of(finding.withDetails(List.of(reason)).withStartTime(millis)), Map.of(), 0);
+    return of(
+        millis, List.of(finding.withDetails(List.of(reason)).withStartTime(millis)), Map.of(), 0);
   }
 
   /** The response of a leader before its first check. */

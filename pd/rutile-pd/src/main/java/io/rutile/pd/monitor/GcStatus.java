@@ -35,7 +35,8 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Blocker blocker, boolea
             .flatMap(state ->
                 gc
                     .oldestBlocker(state.scope())
-                    .filter(candidate -> state.txnSafePoint() == 0 || candidate.ts() <= state.txnSafePoint())
+                    .filter(candidate ->
+                        state.txnSafePoint() == 0 || candidate.ts() <= state.txnSafePoint())
                     .stream())
             .min(Comparator.comparingLong(GcStates.Blocker::ts))
             .orElse(null),

@@ -113,7 +113,8 @@ final class HealthCheck {
               "Start one with `rutile tikv-server --pd` and this PD's address."));
     }
     diagnosis =
-        Diagnosis.of(now, openFindings.update(findings, now), conditions, regions).withScrubs(scrubs());
+        Diagnosis.of(now, openFindings.update(findings, now), conditions, regions)
+            .withScrubs(scrubs());
   }
 
   private Map<Long, Vitals.Scrub> scrubs() {

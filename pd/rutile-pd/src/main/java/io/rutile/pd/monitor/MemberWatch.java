@@ -52,7 +52,8 @@ final class MemberWatch {
         continue;
       }
       String url = member.getClientUrls(0) + "/pd/api/v2/ready";
-      MemberState state = probes.getOrDefault(url, new MemberState(new Probe(servers.fetcher(), url)));
+      MemberState state =
+          probes.getOrDefault(url, new MemberState(new Probe(servers.fetcher(), url)));
       current.put(url, state);
       state.probe.tick(state::onReply);
       if (state.probe.silentTicks() >= Probe.SILENT_TICKS) {

@@ -24,7 +24,8 @@ final class OpenFindings {
     for (Finding finding : findings) {
       Finding known = open.get(finding.identity());
       current.put(
-          finding.identity(), finding.withStartTime(known == null ? nowMillis : known.sinceMillis()));
+          finding.identity(),
+          finding.withStartTime(known == null ? nowMillis : known.sinceMillis()));
       if (known == null) {
         report(finding, new Event(nowMillis, finding.severity().toString(), finding.summary()));
       }
@@ -33,7 +34,8 @@ final class OpenFindings {
       if (!current.containsKey(identity)) {
         String duration = Words.duration(nowMillis - finding.sinceMillis());
         report(
-            finding, new Event(nowMillis, "ended", finding.summary() + " (lasted " + duration + ")"));
+            finding,
+            new Event(nowMillis, "ended", finding.summary() + " (lasted " + duration + ")"));
       }
     });
     open = current;

@@ -32,7 +32,8 @@ final class Recorder {
   private static final long LOAD_TIMEOUT_SECONDS = 2;
   private static final String PREWRITE = "kv_prewrite";
 
-  private record SchedulingSnapshot(RegionImage regions, List<Operator> running, List<Operator> ended) {}
+  private record SchedulingSnapshot(
+      RegionImage regions, List<Operator> running, List<Operator> ended) {}
 
   private final LeaderSession session;
   private final MetaKv meta;
@@ -101,8 +102,8 @@ final class Recorder {
       }
     }
     Map<Long, LoadTotals> totals = new HashMap<>();
-    requests.forEach(
-        (id, request) -> MetaKv.await(request).ifPresent(storeTotals -> totals.put(id, storeTotals)));
+    requests.forEach((id, request) ->
+        MetaKv.await(request).ifPresent(storeTotals -> totals.put(id, storeTotals)));
     return totals;
   }
 

@@ -31,7 +31,8 @@ final class SchedulingFindings {
     });
     // A rebalance may involve every store, so only its slowest receiver is reported.
     progress.values().stream()
-        .filter(storeProgress -> storeProgress.action() == Action.BALANCING && storeProgress.mibPerSecond() > 0)
+        .filter(storeProgress ->
+            storeProgress.action() == Action.BALANCING && storeProgress.mibPerSecond() > 0)
         .max(Comparator.comparingDouble(Progress::leftSeconds))
         .ifPresent(slowest -> findings.add(moving(0, slowest)));
     return findings;

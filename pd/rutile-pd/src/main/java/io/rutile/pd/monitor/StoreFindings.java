@@ -34,7 +34,8 @@ final class StoreFindings {
     StoreFindings builder = new StoreFindings(watch, image);
     return switch (condition) {
       case DOWN -> List.of(builder.down());
-      case STARTING -> Stream.concat(Stream.of(builder.starting()), builder.corruption().stream()).toList();
+      case STARTING ->
+          Stream.concat(Stream.of(builder.starting()), builder.corruption().stream()).toList();
       case UNKNOWN ->
           List.of(builder.finding(Kind.UNKNOWN, Severity.NOTICE, "has not reported yet", ""));
       case DISK_STALLED ->

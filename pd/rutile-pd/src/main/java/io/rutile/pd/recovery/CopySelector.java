@@ -63,7 +63,9 @@ final class CopySelector {
     List<Copy> ranked =
         copies.stream()
             .sorted(
-                Copy.OLDEST_FIRST.reversed().thenComparing(copy -> penalty(copy.storeId(), copy.range())))
+                Copy.OLDEST_FIRST
+                    .reversed()
+                    .thenComparing(copy -> penalty(copy.storeId(), copy.range())))
             .toList();
     KeyRanges remaining = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();

@@ -19,7 +19,8 @@ final class LostStores {
    * @param leaderNanos how long this member has been the leader
    * @throws RecoveryException if the request is unsafe
    */
-  static Set<Long> of(ClusterImage image, Set<Long> requested, boolean autoDetect, long leaderNanos) {
+  static Set<Long> of(
+      ClusterImage image, Set<Long> requested, boolean autoDetect, long leaderNanos) {
     checkNoneRebuilding(image);
     if (autoDetect) {
       return downStores(image, leaderNanos);

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
  * its log and keeps its data as a remnant. Once a range has no peers left, each of its keys gets a
- * new region on the store with the {@linkplain CopySelector best} remnant. No step deletes data, and
- * each step depends only on the latest reports, so an interrupted recovery can simply be run again.
+ * new region on the store with the {@linkplain CopySelector best} remnant. No step deletes data,
+ * and each step depends only on the latest reports, so an interrupted recovery can simply be run
+ * again.
  *
  * <p>A region that has a quorum gets time to elect a leader, finish a merge or bring a lagging
  * member up to date. Replacing the region after that time is also safe, since the most up-to-date
@@ -167,7 +168,8 @@ final class RangeRecovery {
         .peersToStop()
         .forEach((region, stores) -> {
           if (stores.stream()
-              .allMatch(store -> planFor(plans, store).getTombstonesCount() < MAX_ACTIONS_PER_STORE)) {
+              .allMatch(
+                  store -> planFor(plans, store).getTombstonesCount() < MAX_ACTIONS_PER_STORE)) {
             stores.forEach(store -> planFor(plans, store).addTombstones(region));
           }
         });

@@ -29,7 +29,8 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
      * copies of a key with the same version share one Raft log.
      */
     static final Comparator<Copy> OLDEST_FIRST =
-        Comparator.<Copy>comparingLong(copy -> copy.remnant.getRegion().getRegionEpoch().getVersion())
+        Comparator.<Copy>comparingLong(
+                copy -> copy.remnant.getRegion().getRegionEpoch().getVersion())
             .thenComparingLong(copy -> copy.remnant.getTerm())
             .thenComparingLong(copy -> copy.remnant.getIndex())
             .thenComparingLong(copy -> copy.remnant.getPartialIndex());
@@ -42,7 +43,10 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
   static List<Copy> remnants(Map<Long, StoreReport> reports) {
     List<Copy> copies = new ArrayList<>();
     reports.forEach((store, report) ->
-        report.getRanges().getRemnantsList().forEach(remnant -> copies.add(new Copy(store, remnant))));
+        report
+            .getRanges()
+            .getRemnantsList()
+            .forEach(remnant -> copies.add(new Copy(store, remnant))));
     return copies;
   }
 

@@ -52,7 +52,9 @@ final class RangeSurvey {
       for (ReportedPeer leader : working.values()) {
         gaps.subtract(KeyRanges.of(leader.region()));
       }
-    } while (working.values().removeIf(leader -> !hasQuorum(leader.region(), laggingPeers(leader))));
+    } while (working
+        .values()
+        .removeIf(leader -> !hasQuorum(leader.region(), laggingPeers(leader))));
     for (List<ReportedPeer> regionPeers : peers.values()) {
       for (ReportedPeer peer : regionPeers) {
         if (isInGap(peer.region())) {

@@ -91,8 +91,8 @@ final class RecoveryPlans {
       builder.planFor(best.storeId()).getForceLeaderBuilder().addEnterForceLeaders(peer.regionId());
       affected.add(best.region());
     }
-    failedByStore.forEach(
-        (store, failed) -> builder.planFor(store).getForceLeaderBuilder().addAllFailedStores(failed));
+    failedByStore.forEach((store, failed) ->
+        builder.planFor(store).getForceLeaderBuilder().addAllFailedStores(failed));
     if (!builder.plans.isEmpty()) {
       builder.keepForceLeaders();
     }
@@ -167,7 +167,8 @@ final class RecoveryPlans {
       if (copy == null) {
         Map.Entry<byte[], Long> next = storeByStart.higherEntry(source.range().start());
         region =
-            source.region(pickTikvStore(survey, next == null ? lastStore : next.getValue()), 1, ids);
+            source.region(
+                pickTikvStore(survey, next == null ? lastStore : next.getValue()), 1, ids);
         affected.addCreated(region);
       } else {
         region = source.region(copy.storeId(), version, ids);

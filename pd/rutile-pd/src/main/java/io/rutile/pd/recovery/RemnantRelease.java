@@ -42,7 +42,8 @@ final class RemnantRelease {
     ReleasedRemnants.Builder released = ReleasedRemnants.newBuilder();
     Set<Integer> quarantined = Set.copyOf(request.getQuarantinedRemnantsList());
     for (int i = 0; i < request.getRemnantsCount(); i++) {
-      if (release.isReplicatedElsewhere(request.getRemnants(i).getRegion(), quarantined.contains(i))) {
+      if (release.isReplicatedElsewhere(
+          request.getRemnants(i).getRegion(), quarantined.contains(i))) {
         released.addIndexes(i);
       }
     }
@@ -65,8 +66,8 @@ final class RemnantRelease {
   /**
    * Whether a recovered region still has only one voter. Only its first snapshot proves that all
    * its data can be read, so the remnant is kept until then. A quarantined remnant is exempt,
-   * because it may be blocking that snapshot; in that case {@link CopySelector} has verified the data
-   * instead.
+   * because it may be blocking that snapshot; in that case {@link CopySelector} has verified the
+   * data instead.
    */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
     return region.epoch().getVersion()

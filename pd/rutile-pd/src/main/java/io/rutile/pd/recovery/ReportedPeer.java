@@ -40,7 +40,11 @@ record ReportedPeer(long storeId, PeerReport report) {
 
   /** The remnant that the peer would leave if it stopped now. */
   Remnant asRemnant() {
-    return Remnant.newBuilder().setRegion(region()).setTerm(term()).setIndex(highestIndex()).build();
+    return Remnant.newBuilder()
+        .setRegion(region())
+        .setTerm(term())
+        .setIndex(highestIndex())
+        .build();
   }
 
   /** Compares epochs by version, then by conf_ver. Negative if this peer's is older. */

@@ -85,7 +85,9 @@ public final class UnsafeRecovery {
    */
   private boolean haltedForLastCopy;
 
-  /** The reports received in this step. {@link #pendingStores} has the live stores yet to report. */
+  /**
+   * The reports received in this step. {@link #pendingStores} has the live stores yet to report.
+   */
   private final Map<Long, StoreReport> reports = new TreeMap<>();
 
   private final Set<Long> pendingStores = new TreeSet<>();
@@ -165,7 +167,8 @@ public final class UnsafeRecovery {
     begin(stores, timeoutSeconds, useAutoDetect, true);
   }
 
-  private void begin(Set<Long> stores, long timeoutSeconds, boolean useAutoDetect, boolean isDryRun) {
+  private void begin(
+      Set<Long> stores, long timeoutSeconds, boolean useAutoDetect, boolean isDryRun) {
     lock.lock();
     try {
       if (stage.isRunning() && !dryRun) {
@@ -511,8 +514,11 @@ public final class UnsafeRecovery {
 
   private void end(RecoveryStage finalStage, String info) {
     List<String> details = new ArrayList<>(dryRun ? List.of() : affected.describe());
-    if (TIMEOUT.equals(failure) && rangeRecovery != null && !rangeRecovery.blockingRegions().isEmpty()) {
-      details.add("regions that did not stop or catch up: " + join(rangeRecovery.blockingRegions()));
+    if (TIMEOUT.equals(failure)
+        && rangeRecovery != null
+        && !rangeRecovery.blockingRegions().isEmpty()) {
+      details.add(
+          "regions that did not stop or catch up: " + join(rangeRecovery.blockingRegions()));
     }
     if (finalStage == RecoveryStage.FAILED && !pendingStores.isEmpty()) {
       details.addAll(progress().details());

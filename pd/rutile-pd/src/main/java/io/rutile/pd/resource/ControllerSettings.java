@@ -51,7 +51,8 @@ public final class ControllerSettings {
       stored.forEach((key, value) -> costs.put(String.valueOf(key), value));
     }
     changes.forEach((name, value) -> {
-      String costName = name.startsWith(COSTS_KEY + ".") ? name.substring(COSTS_KEY.length() + 1) : name;
+      String costName =
+          name.startsWith(COSTS_KEY + ".") ? name.substring(COSTS_KEY.length() + 1) : name;
       if (costs.containsKey(costName)) {
         costs.put(costName, parseCost(name, value));
       } else if (settings.get(name) instanceof String current) {

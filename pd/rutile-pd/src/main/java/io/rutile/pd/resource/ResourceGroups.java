@@ -147,7 +147,8 @@ public final class ResourceGroups {
     }
   }
 
-  private ResourceGroup attachStatistics(long keyspaceId, ResourceGroup group, boolean withStatistics) {
+  private ResourceGroup attachStatistics(
+      long keyspaceId, ResourceGroup group, boolean withStatistics) {
     Account account = accounts.get(root(keyspaceId) + group.getName());
     if (!withStatistics || account == null) {
       return group;

@@ -84,7 +84,9 @@ final class TokenBucket {
     boolean isNew = !slots.containsKey(client);
     Slot slot = slots.computeIfAbsent(client, id -> new Slot());
     double elapsedSeconds =
-        isNew ? periodSeconds : Math.min(periodSeconds, (nowNanos - slot.lastRequestNanos) / NANOS_PER_SECOND);
+        isNew
+            ? periodSeconds
+            : Math.min(periodSeconds, (nowNanos - slot.lastRequestNanos) / NANOS_PER_SECOND);
     slot.lastRequestNanos = nowNanos;
     slot.requestedRate = requested / periodSeconds;
     rebalanceSlots();

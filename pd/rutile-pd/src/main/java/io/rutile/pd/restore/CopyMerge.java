@@ -90,10 +90,14 @@ public final class CopyMerge {
     boolean historyLost =
         !LeaderHistory.parse(meta.getString(MetadataKeys.HISTORY))
             .includes(seen.leaderId(), seen.millis());
-    session.ids().continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), historyLost);
+    session
+        .ids()
+        .continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), historyLost);
     session
         .oracle()
-        .advanceTo(TimestampOracle.compose(historyLost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
+        .advanceTo(
+            TimestampOracle.compose(
+                historyLost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
     if (copy.policy().getVersion() > MemberAccess.stored(meta).getVersion()) {
       meta.exempt().put(AccessPolicy.KEY, copy.policy().toByteArray());
     }

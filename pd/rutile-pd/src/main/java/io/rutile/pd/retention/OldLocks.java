@@ -158,7 +158,8 @@ final class OldLocks {
     if (heldMillis <= MAX_WAIT.toMillis()) {
       return false;
     }
-    withLockFields(LOG.atWarn(), lock).log("ending a transaction that has blocked GC for over 24 hours");
+    withLockFields(LOG.atWarn(), lock)
+        .log("ending a transaction that has blocked GC for over 24 hours");
     return Futures.await(aborter.resolveRegion(lock, backoff));
   }
 

@@ -118,7 +118,9 @@ public final class AdminOperators {
     List<Operator> removals = new ArrayList<>();
     for (CorruptPeerRepair.CorruptPeer corrupt : repair.corruptPeersOn(store)) {
       Operator removal =
-          plan(planning, corrupt.region(), CorruptPeerRepair.REMOVAL).removeCorrupt(storeId).build();
+          plan(planning, corrupt.region(), CorruptPeerRepair.REMOVAL)
+              .removeCorrupt(storeId)
+              .build();
       if (removal == null || !repair.mayForceRemoval(corrupt)) {
         throw new RejectedException(
             Texts.format(
@@ -157,7 +159,8 @@ public final class AdminOperators {
       throw new RejectedException("region " + id + " not found");
     }
     if (!region.isReported()) {
-      throw new RejectedException("region " + id + " has no leader: it has not sent a heartbeat yet");
+      throw new RejectedException(
+          "region " + id + " has no leader: it has not sent a heartbeat yet");
     }
     return region;
   }
@@ -165,7 +168,8 @@ public final class AdminOperators {
   private static Peer requirePeerOn(RegionInfo region, long store) {
     Peer peer = region.peerOnStore(store);
     if (peer == null) {
-      throw new RejectedException(Texts.format("region %d has no peer in store %d", region.id(), store));
+      throw new RejectedException(
+          Texts.format("region %d has no peer in store %d", region.id(), store));
     }
     return peer;
   }
@@ -244,7 +248,8 @@ public final class AdminOperators {
           case "scan" -> CheckPolicy.SCAN;
           case "approximate" -> CheckPolicy.APPROXIMATE;
           case "usekey" -> CheckPolicy.USEKEY;
-          default -> throw new RejectedException("check policy " + request.policy() + " is not supported");
+          default ->
+              throw new RejectedException("check policy " + request.policy() + " is not supported");
         };
     if (policy == CheckPolicy.USEKEY && request.keys().isEmpty()) {
       throw new RejectedException("split keys are missing");

@@ -86,7 +86,9 @@ public final class SchedulerRun {
     status = started ? "scheduling" : lastRejection == null ? "normal" : "pending";
     summary = started ? "" : lastRejection == null ? proposal.reason() : lastRejection;
     intervalNanos =
-        started ? MIN_INTERVAL_NANOS : (long) Math.min(MAX_INTERVAL_NANOS, intervalNanos * BACKOFF_FACTOR);
+        started
+            ? MIN_INTERVAL_NANOS
+            : (long) Math.min(MAX_INTERVAL_NANOS, intervalNanos * BACKOFF_FACTOR);
     nextNanos = now + intervalNanos;
   }
 }

@@ -78,7 +78,8 @@ public final class SchedulerTable {
   /** The schedulers as loaded, before any change. */
   public List<Scheduler> initial() {
     List<Scheduler> schedulers = new ArrayList<>();
-    settings.forEach((name, schedulerSettings) -> schedulers.add(SchedulerFactory.create(name, schedulerSettings)));
+    settings.forEach((name, schedulerSettings) ->
+        schedulers.add(SchedulerFactory.create(name, schedulerSettings)));
     return schedulers;
   }
 
@@ -98,7 +99,8 @@ public final class SchedulerTable {
         if (storeId == 0) {
           throw new SchedulerException("store_id of " + name + " is missing");
         }
-        newSettings = SchedulerFactory.withStore(current == null ? Map.of() : current, storeId, ranges);
+        newSettings =
+            SchedulerFactory.withStore(current == null ? Map.of() : current, storeId, ranges);
       } else if (!ranges.equals(KeyRanges.ALL)) {
         if (!SchedulerFactory.hasRanges(name)) {
           throw new SchedulerException(name + " does not support key ranges");

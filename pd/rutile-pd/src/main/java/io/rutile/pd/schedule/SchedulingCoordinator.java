@@ -273,10 +273,13 @@ public final class SchedulingCoordinator implements Coordinator {
       Map<Long, Long> peers =
           repair.firstReported(store, firstReported.getOrDefault(store.id(), Map.of()));
       firstReported.put(store.id(), peers);
-      CorruptPeerRepair.Removals removals = repair.removals(store, peers, makeUpDisabledReason(image));
+      CorruptPeerRepair.Removals removals =
+          repair.removals(store, peers, makeUpDisabledReason(image));
       logRepairBlocked(store.id(), removals.blockReason());
       removals.operators().forEach(removal -> start(image, Proposal.of(removal)));
-      repair.corruptPeersOn(store).forEach(corrupt -> replaceCorruptPeer(planning, corrupt.region()));
+      repair
+          .corruptPeersOn(store)
+          .forEach(corrupt -> replaceCorruptPeer(planning, corrupt.region()));
     } else {
       repairBlockReasons.remove(stats.getStoreId());
       firstReported.remove(stats.getStoreId());

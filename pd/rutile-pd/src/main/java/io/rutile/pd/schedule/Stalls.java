@@ -90,7 +90,11 @@ public final class Stalls {
       if (store.isRemoving() || image.isDown(store)) {
         if (regions.regionCount() > 0) {
           Work work = store.isRemoving() ? Work.REMOVAL : Work.REPAIR;
-          track(work, store, regions.regionCount(), () -> replicaStallReason(store, anyRegion(regions)));
+          track(
+              work,
+              store,
+              regions.regionCount(),
+              () -> replicaStallReason(store, anyRegion(regions)));
         }
         return;
       }
@@ -100,7 +104,10 @@ public final class Stalls {
       List<RegionInfo> leaders = leadersToEvict(store, regions);
       if (!leaders.isEmpty()) {
         track(
-            Work.EVICTION, store, leaders.size(), () -> leaderStallReason(store, leaders.getFirst()));
+            Work.EVICTION,
+            store,
+            leaders.size(),
+            () -> leaderStallReason(store, leaders.getFirst()));
       }
     }
 
@@ -134,7 +141,8 @@ public final class Stalls {
       if (planning.rejectingLeaders().contains(store.id())
           && !store.isDisconnected(image.nowNanos())) {
         List<SchedulerRun> runs = coordinator.runs();
-        regions.leaders()
+        regions
+            .leaders()
             .forEach((id, _) -> {
               RegionInfo region = Objects.requireNonNull(image.regions().region(id));
               if (runs.stream().anyMatch(run -> run.scheduler().evicts(store, region))) {
@@ -154,7 +162,8 @@ public final class Stalls {
       if (running != null) {
         return waitingReason(region, running);
       }
-      if (coordinator.isPaused(planning.usesPlacementRules() ? CheckerKind.RULE : CheckerKind.REPLICA)) {
+      if (coordinator.isPaused(
+          planning.usesPlacementRules() ? CheckerKind.RULE : CheckerKind.REPLICA)) {
         return "the " + (planning.usesPlacementRules() ? "rule" : "replica") + " checker is paused";
       }
       Proposal proposal =
@@ -199,7 +208,9 @@ public final class Stalls {
               "store "
                   + other.id()
                   + " cannot lead: "
-                  + (filterReason == null ? "its peer lags, is corrupt or is barred by a rule" : filterReason));
+                  + (filterReason == null
+                      ? "its peer lags, is corrupt or is barred by a rule"
+                      : filterReason));
         }
       }
       return regionReason(

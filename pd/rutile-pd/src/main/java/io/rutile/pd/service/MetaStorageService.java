@@ -74,7 +74,9 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
   }
 
   private <R> void handle(
-      StreamObserver<R> out, Function<LeaderSession, R> call, Function<ResponseHeader, R> errorResponse) {
+      StreamObserver<R> out,
+      Function<LeaderSession, R> call,
+      Function<ResponseHeader, R> errorResponse) {
     Gate.reply(
         out,
         () -> {
@@ -137,7 +139,8 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
               .setPrevKv(request.getPrevKv());
           TxnResponse txnResponse = commit(session, op);
           PutResponse.Builder response =
-              PutResponse.newBuilder().setHeader(header(session, txnResponse.getHeader().getRevision()));
+              PutResponse.newBuilder()
+                  .setHeader(header(session, txnResponse.getHeader().getRevision()));
           if (txnResponse.getResponses(0).getResponsePut().hasPrevKv()) {
             response.setPrevKv(pair(txnResponse.getResponses(0).getResponsePut().getPrevKv()));
           }

@@ -1,10 +1,10 @@
 package io.rutile.pd.service;
 
 import com.google.protobuf.ByteString;
+import io.rutile.pd.cluster.BatchScatterer;
 import io.rutile.pd.cluster.Cluster;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.RegionSplitter;
-import io.rutile.pd.cluster.BatchScatterer;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.scatter.RegionScatterer;

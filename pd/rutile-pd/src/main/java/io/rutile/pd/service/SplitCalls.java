@@ -101,7 +101,8 @@ public final class SplitCalls {
     long first = session.ids().allocate(splits * idsPerRegion) - splits * idsPerRegion + 1;
     session
         .cluster()
-        .recordSplit(region.getId(), LongStream.range(0, splits).map(i -> first + i * idsPerRegion));
+        .recordSplit(
+            region.getId(), LongStream.range(0, splits).map(i -> first + i * idsPerRegion));
     return first;
   }
 

@@ -48,7 +48,8 @@ final class TsoCall implements StreamObserver<TsoRequest> {
   @Override
   public void onNext(TsoRequest request) {
     if (!ended && !tryRespond(request, false)) {
-      waiting = CompletableFuture.runAsync(() -> tryRespond(request, true), Thread::startVirtualThread);
+      waiting =
+          CompletableFuture.runAsync(() -> tryRespond(request, true), Thread::startVirtualThread);
     }
   }
 

@@ -75,7 +75,9 @@ public final class TakeOver {
         }
         OldState state = new OldState(old.clusterId(), old.readAllKeys(limit), regions);
         Translation translation = new Translation(state);
-        translation.warnings().forEach(warning -> LOG.warn("takeover from the old PD: {}", warning));
+        translation
+            .warnings()
+            .forEach(warning -> LOG.warn("takeover from the old PD: {}", warning));
         importedData.save(translation.pairs(), translation.binaryPairs());
       } catch (RuntimeException e) {
         old.reinstate();
@@ -89,7 +91,8 @@ public final class TakeOver {
     }
   }
 
-  private static OldPd connect(ChannelOptions options, List<String> urls, ImportedData importedData) {
+  private static OldPd connect(
+      ChannelOptions options, List<String> urls, ImportedData importedData) {
     try {
       return OldPd.connect(options, urls);
     } catch (MetaStoreException e) {

@@ -79,7 +79,9 @@ class TokenBucketTest {
       for (int i = 0; i < 2_000; i++) {
         now += random.nextLong(SECOND);
         granted +=
-            bucket.acquire(random.nextInt(clients), random.nextDouble(10_000), period, now).tokens();
+            bucket
+                .acquire(random.nextInt(clients), random.nextDouble(10_000), period, now)
+                .tokens();
         assertThat(granted)
             .as("seed %d", seed)
             .isLessThanOrEqualTo(rate * (now / 1e9 + 2L * clients * period / 1e3));

@@ -287,8 +287,8 @@ final class ClusterLifecycleSim {
         10 * MINUTE,
         () ->
             sim.scheduling.stalls().stream()
-                .anyMatch(stall ->
-                    stall.storeId() == store && stall.reason().endsWith("store is busy")));
+                .anyMatch(
+                    stall -> stall.storeId() == store && stall.reason().endsWith("store is busy")));
     goals.record(Goal.MINUTES_TO_STALL_REPORT, (double) (sim.second() - began) / MINUTE);
     sim.busy.clear();
     stores.forEach(sim::reportStore);

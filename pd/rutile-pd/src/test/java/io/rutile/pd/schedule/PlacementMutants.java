@@ -58,7 +58,9 @@ final class PlacementMutants {
                 CHECKER + "StoreSelector",
                 "selectBestIsolated",
                 insteadOfCall(
-                    "StoreFilters", "permanentPeerTarget", PlacementMutants::withTransientFilters))),
+                    "StoreFilters",
+                    "permanentPeerTarget",
+                    PlacementMutants::withTransientFilters))),
         copy(
             "aSmallClusterOnFullDisksIsFullyReplicated",
             new Mutant(

@@ -115,7 +115,8 @@ class RangedSchedulersTest {
   void leaderBalancingStaysWithinItsRange() {
     start(3);
     sim.scheduling.install(
-        SchedulerFactory.create("balance-leader-scheduler", SchedulerFactory.settingsForRanges(range())));
+        SchedulerFactory.create(
+            "balance-leader-scheduler", SchedulerFactory.settingsForRanges(range())));
     sim.runSeconds(120);
     assertThat(leaders(true).keySet()).hasSizeGreaterThan(1);
     assertThat(leaders(false)).containsOnlyKeys(1L);

@@ -172,7 +172,8 @@ public record TikvConfig(
 
   /** Derives the region limits that are not set; they do not depend on the machine. */
   static Draft<TikvConfig> withRegionLimits(Draft<TikvConfig> draft) {
-    return draft.withDerived(RegionLimits.derived(draft.config().raftstore.split(), draft.pendingKeys()));
+    return draft.withDerived(
+        RegionLimits.derived(draft.config().raftstore.split(), draft.pendingKeys()));
   }
 
   /**

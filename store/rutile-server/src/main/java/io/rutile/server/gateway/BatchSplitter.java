@@ -222,7 +222,8 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
 
     void offer(BatchItem item) {
       long bytes = ITEM_BYTES + (long) item.encoded().size();
-      if (!MemoryQuota.fitsFairShare(store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes())) {
+      if (!MemoryQuota.fitsFairShare(
+          store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes())) {
         answer(item.id(), item.refusal(BUSY));
         return;
       }

@@ -181,6 +181,7 @@ public final class StoreServices implements AutoCloseable {
   }
 
   private static Supplier<@Nullable InlineLoop> inlineLoops(EventLoops loops) {
-    return ThreadLocal.withInitial(() -> new InlineLoop(loops.current(), loops.afterIteration()))::get;
+    return ThreadLocal.withInitial(() -> new InlineLoop(loops.current(), loops.afterIteration()))
+        ::get;
   }
 }

@@ -238,7 +238,9 @@ public final class Healer implements Agent {
         release(old);
       }
     }
-    if (engine.integrity().takeBlobCorruptionFlag() && known.isEmpty() && !quarantine.hasSuspects()) {
+    if (engine.integrity().takeBlobCorruptionFlag()
+        && known.isEmpty()
+        && !quarantine.hasSuspects()) {
       parts.directory().images().forEach(image -> quarantine.suspect(image.id(), Optional.empty()));
     }
   }

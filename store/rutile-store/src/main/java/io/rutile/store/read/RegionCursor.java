@@ -1,7 +1,7 @@
 package io.rutile.store.read;
 
-import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.store.region.DataKeys;
 import org.jspecify.annotations.Nullable;
 

@@ -16,12 +16,12 @@ import java.util.function.Function;
  * Deletes garbage from this store's engine directly, without replication.
  *
  * <p>Each removal is decided on all versions of a row that this replica has, and written before a
- * Raft snapshot can replace them ({@link KvEngine#runWithIngestBlocked}). So a Delete is removed only
- * when no older version is left for it to hide. If any replica collects locally, all replicas must:
- * a Delete that the leader removed through Raft could be the only thing hiding an older version on
- * a replica that has not collected yet. Entries applied concurrently do no harm, because the
- * versions of a row are committed in timestamp order and are therefore newer than anything examined
- * here.
+ * Raft snapshot can replace them ({@link KvEngine#runWithIngestBlocked}). So a Delete is removed
+ * only when no older version is left for it to hide. If any replica collects locally, all replicas
+ * must: a Delete that the leader removed through Raft could be the only thing hiding an older
+ * version on a replica that has not collected yet. Entries applied concurrently do no harm, because
+ * the versions of a row are committed in timestamp order and are therefore newer than anything
+ * examined here.
  *
  * <p>A removal is one atomic batch, so a write record and its value disappear together. Batches are
  * not synced: a power loss brings both back.

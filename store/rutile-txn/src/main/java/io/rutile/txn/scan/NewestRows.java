@@ -91,7 +91,8 @@ public abstract sealed class NewestRows implements AutoCloseable
     this.writeStatistics = statistics.write();
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(spec.fillCache());
     this.writes =
-        reader.inPlaceCursor(Cf.WRITE, range.lower(), range.upper(), options.withEntries(range.rows()));
+        reader.inPlaceCursor(
+            Cf.WRITE, range.lower(), range.upper(), options.withEntries(range.rows()));
     try {
       this.locks =
           new LocksAhead(reader, range, options, spec.checksLocks(), statistics.lock(), descends());

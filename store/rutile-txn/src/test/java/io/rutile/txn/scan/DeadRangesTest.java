@@ -114,7 +114,9 @@ class DeadRangesTest {
     }
     engine.ingest(Cf.WRITE, KeyRange.withPrefix(new byte[] {1}), List.of(), false);
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      assertThat(snapshot.deadRanges().rangeContaining(key(50))).as("after an ingest elsewhere").isNotNull();
+      assertThat(snapshot.deadRanges().rangeContaining(key(50)))
+          .as("after an ingest elsewhere")
+          .isNotNull();
     }
     engine.ingest(Cf.WRITE, KeyRange.withPrefix(KeyCodec.dataKey(key(50))), List.of(file), false);
 

@@ -118,7 +118,8 @@ class NewestRowsTest {
           }
 
           @Override
-          public InPlaceCursor inPlaceCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+          public InPlaceCursor inPlaceCursor(
+              Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
             return new CopyingCursor(failing(cf, open));
           }
         };

@@ -77,7 +77,8 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
   }
 
   private long millisSince(long timestamp) {
-    return Math.clamp(clock.wallMillis() - TimeStamp.physicalMillis(timestamp), 0, MAX_LATENCY_MILLIS);
+    return Math.clamp(
+        clock.wallMillis() - TimeStamp.physicalMillis(timestamp), 0, MAX_LATENCY_MILLIS);
   }
 
   @Override

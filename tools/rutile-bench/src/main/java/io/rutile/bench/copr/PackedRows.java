@@ -38,7 +38,8 @@ public final class PackedRows {
   }
 
   public static byte[] integer(long value, int bytes) {
-    ByteBuffer buffer = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(value);
+    ByteBuffer buffer =
+        ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(value);
     return Arrays.copyOf(buffer.array(), bytes);
   }
 

@@ -73,7 +73,8 @@ enum SampleQuery {
           sum(discountedPrice()),
           sum(
               multiply(
-                  discountedPrice(), call(ScalarFuncSig.PlusDecimal, DECIMAL, decimal("1"), decimalColumn(3)))),
+                  discountedPrice(),
+                  call(ScalarFuncSig.PlusDecimal, DECIMAL, decimal("1"), decimalColumn(3)))),
           sum(decimalColumn(2)),
           count())),
   Q6(
@@ -104,7 +105,8 @@ enum SampleQuery {
   private final List<Integer> columnIds;
   private final List<Executor> parentExecutors;
 
-  SampleQuery(String title, SampleTable table, List<Integer> columnIds, Executor... parentExecutors) {
+  SampleQuery(
+      String title, SampleTable table, List<Integer> columnIds, Executor... parentExecutors) {
     this.title = title;
     this.table = table;
     this.columnIds = columnIds;
@@ -129,7 +131,8 @@ enum SampleQuery {
   }
 
   private int outputCount() {
-    Executor last = parentExecutors.isEmpty() ? Executor.getDefaultInstance() : parentExecutors.getLast();
+    Executor last =
+        parentExecutors.isEmpty() ? Executor.getDefaultInstance() : parentExecutors.getLast();
     return last.hasAggregation()
         ? last.getAggregation().getAggFuncCount() + last.getAggregation().getGroupByCount()
         : columnIds.size();
@@ -141,7 +144,9 @@ enum SampleQuery {
 
   /** Q1's {@code price * (1 - discount)}. */
   private static Expr discountedPrice() {
-    return multiply(decimalColumn(1), call(ScalarFuncSig.MinusDecimal, DECIMAL, decimal("1"), decimalColumn(2)));
+    return multiply(
+        decimalColumn(1),
+        call(ScalarFuncSig.MinusDecimal, DECIMAL, decimal("1"), decimalColumn(2)));
   }
 
   private static Expr multiply(Expr a, Expr b) {

@@ -43,11 +43,12 @@ final class BackgroundCommits {
       return;
     }
     byte[][] regionKeys = destination.keysWithin(keys);
-    long id =
-        BatchStream.id(lane, FIRST_SLOT + Math.floorMod(sent.getAndIncrement(), FIRST_SLOT));
+    long id = BatchStream.id(lane, FIRST_SLOT + Math.floorMod(sent.getAndIncrement(), FIRST_SLOT));
     BatchStream stream = run.stream(destination.address(), lane);
-    inFlight.put(id, new InFlight(new Commit(lane, regionKeys, startTs, commitTs), destination, stream));
-    Request commit = run.commands().commit(regionKeys, destination.route().context(), startTs, commitTs);
+    inFlight.put(
+        id, new InFlight(new Commit(lane, regionKeys, startTs, commitTs), destination, stream));
+    Request commit =
+        run.commands().commit(regionKeys, destination.route().context(), startTs, commitTs);
     stream.send(List.of(commit), List.of(id));
     send(lane, Arrays.copyOfRange(keys, regionKeys.length, keys.length), startTs, commitTs);
   }
@@ -56,7 +57,8 @@ final class BackgroundCommits {
     InFlight request = inFlight.remove(id);
     Commands.Outcome outcome = run.commands().classify(response);
     if (outcome == Commands.Outcome.REROUTE && request != null) {
-      run.retryAfterRegionError(request.destination, response, () -> send(request.commit), () -> {});
+      run.retryAfterRegionError(
+          request.destination, response, () -> send(request.commit), () -> {});
     } else if (outcome != Commands.Outcome.DONE) {
       run.measurement().recordError();
     }

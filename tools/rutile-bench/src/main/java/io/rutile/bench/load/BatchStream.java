@@ -81,7 +81,10 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   void checkTimeout() {
     synchronized (requests) {
       long receivedCount = received;
-      secondsWithoutResponse = receivedCount < sent && receivedCount == receivedAtLastCheck ? secondsWithoutResponse + 1 : 0;
+      secondsWithoutResponse =
+          receivedCount < sent && receivedCount == receivedAtLastCheck
+              ? secondsWithoutResponse + 1
+              : 0;
       receivedAtLastCheck = receivedCount;
       if (secondsWithoutResponse >= RESPONSE_TIMEOUT_SECONDS && !closed) {
         closed = true;

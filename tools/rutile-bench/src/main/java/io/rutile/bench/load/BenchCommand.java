@@ -202,7 +202,9 @@ public final class BenchCommand implements Callable<Integer> {
             json ? _ -> {} : requireSpec().commandLine().getErr()::println);
     try (ClusterTarget cluster = new ClusterTarget("cluster", config, pd);
         @Nullable ClusterTarget other =
-            secondClusterPd.isEmpty() ? null : new ClusterTarget("beside", config, secondClusterPd)) {
+            secondClusterPd.isEmpty()
+                ? null
+                : new ClusterTarget("beside", config, secondClusterPd)) {
       List<Target> targets = new ArrayList<>();
       for (ClusterTarget target : other == null ? List.of(cluster) : List.of(cluster, other)) {
         if (!noLoad && config.workload() != LoadConfig.Workload.PUT) {
@@ -246,7 +248,9 @@ public final class BenchCommand implements Callable<Integer> {
     for (int round = 0; round < config.rounds(); round++) {
       for (Target target : round % 2 == 0 ? targets : targets.reversed()) {
         target.run(
-            Math.min(config.warmupSeconds(), ROUND_WARMUP_SECONDS), config.durationSeconds(), progress);
+            Math.min(config.warmupSeconds(), ROUND_WARMUP_SECONDS),
+            config.durationSeconds(),
+            progress);
       }
     }
     List<Measurement> results = targets.stream().map(Target::measurement).toList();

@@ -69,7 +69,8 @@ final class Lane {
     this.slots = new Slot[run.config().batch()];
     Arrays.setAll(slots, i -> new Slot());
     // Stagger the lanes.
-    this.dueNanos = System.nanoTime() + run.config().frameIntervalNanos() * number / run.config().threads();
+    this.dueNanos =
+        System.nanoTime() + run.config().frameIntervalNanos() * number / run.config().threads();
   }
 
   /** Begins the next frame, unless the run is over. */

@@ -170,7 +170,8 @@ final class LoadRun implements BatchStream.Receiver {
   }
 
   /** Handles a region error. Calls {@code giveUp} if no retry can succeed, else {@code retry}. */
-  void retryAfterRegionError(Destination destination, Response response, Runnable retry, Runnable giveUp) {
+  void retryAfterRegionError(
+      Destination destination, Response response, Runnable retry, Runnable giveUp) {
     routes
         .onRegionError(destination, Commands.regionError(response))
         .whenComplete((unused, cause) -> {

@@ -24,7 +24,8 @@ final class Measurement {
   private static final long INTERVAL_MILLIS = 100;
 
   private final String name;
-  private final ConcurrentHistogram latencies = new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
+  private final ConcurrentHistogram latencies =
+      new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
   private final Map<Operation, ConcurrentHistogram> latenciesByType = new ConcurrentSkipListMap<>();
 
   /**
@@ -105,7 +106,8 @@ final class Measurement {
     recordSuccess(latencyNanos);
     if (running) {
       latenciesByType
-          .computeIfAbsent(type, _ -> new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS))
+          .computeIfAbsent(
+              type, _ -> new ConcurrentHistogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS))
           .recordValue(Math.min(latencyNanos, MAX_LATENCY_NANOS));
     }
   }

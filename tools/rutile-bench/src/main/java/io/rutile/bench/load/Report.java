@@ -54,8 +54,8 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     if (hasSecondCluster()) {
       text.append(String.format(Locale.ROOT, "%ncluster / beside:"));
       secondClusterRatios()
-          .forEach(
-              (metric, ratio) -> text.append(String.format(Locale.ROOT, "  %s %.2f", metric, ratio)));
+          .forEach((metric, ratio) ->
+              text.append(String.format(Locale.ROOT, "  %s %.2f", metric, ratio)));
     }
     return text.toString();
   }

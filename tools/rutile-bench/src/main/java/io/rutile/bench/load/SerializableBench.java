@@ -185,7 +185,8 @@ final class SerializableBench implements Callable<Integer> {
     variant.measurement().stop();
   }
 
-  private static void loop(Rutile db, Workload workload, Variant variant, int caller, AtomicBoolean stop) {
+  private static void loop(
+      Rutile db, Workload workload, Variant variant, int caller, AtomicBoolean stop) {
     RandomGenerator random = new SplittableRandom(caller + variant.commits()[caller]);
     do {
       long start = System.nanoTime();
@@ -207,7 +208,8 @@ final class SerializableBench implements Callable<Integer> {
     } while (!stop.get());
   }
 
-  private static void transact(Transaction txn, Workload workload, int caller, RandomGenerator random) {
+  private static void transact(
+      Transaction txn, Workload workload, int caller, RandomGenerator random) {
     int first = random.nextInt(KEYS_PER_CALLER - SCANNED_KEYS - 1);
     switch (workload) {
       case GET -> {

@@ -65,7 +65,8 @@ final class StoreCpuTime implements DoubleSupplier {
   }
 
   private static double value(String metrics, String metric) {
-    return metrics.lines()
+    return metrics
+        .lines()
         .filter(line -> line.startsWith(metric))
         .mapToDouble(line -> Double.parseDouble(line.substring(metric.length())))
         .findFirst()

@@ -102,13 +102,15 @@ final class TsoBench implements Callable<Integer> {
     }
     if (nonMonotonic.sum() > 0) {
       throw new BenchException(
-          ErrorCategory.BUG, nonMonotonic.sum() + " timestamps were not greater than an earlier one");
+          ErrorCategory.BUG,
+          nonMonotonic.sum() + " timestamps were not greater than an earlier one");
     }
     print(calls);
     return 0;
   }
 
-  private void loop(PdClient client, Measurement calls, LongAdder nonMonotonic, AtomicBoolean stop) {
+  private void loop(
+      PdClient client, Measurement calls, LongAdder nonMonotonic, AtomicBoolean stop) {
     long last = 0;
     while (!stop.get()) {
       long start = System.nanoTime();

@@ -137,7 +137,9 @@ public final class CeilingBench implements Callable<Integer> {
                       () -> profileStore(cluster, store, transactions), executor))
               .toList();
       transactions.completeAsync(
-          () -> sessions.run(SysbenchWorkload.WRITE_ONLY, TimeUnit.SECONDS.toNanos(durationSeconds), 0),
+          () ->
+              sessions.run(
+                  SysbenchWorkload.WRITE_ONLY, TimeUnit.SECONDS.toNanos(durationSeconds), 0),
           executor);
       PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
       stores.stream()
@@ -160,7 +162,8 @@ public final class CeilingBench implements Callable<Integer> {
                 + durationSeconds);
     try {
       Map<String, ThreadUsage> before = ThreadUsage.of(pid);
-      try (InputStream profile = profileUri.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+      try (InputStream profile =
+          profileUri.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
         List<String> stacks =
             new String(profile.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
         Futures.await(load);

@@ -46,7 +46,8 @@ record ClusterUnderTest(String name, Database database, Sessions sessions, List<
       metrics.setReadTimeout((int) Database.TIMEOUT.toMillis());
       try (InputStream body = metrics.getInputStream()) {
         return Cost.parseField(
-            new String(body.readAllBytes(), StandardCharsets.UTF_8).lines().toList(), ALLOCATED_BYTES_METRIC);
+            new String(body.readAllBytes(), StandardCharsets.UTF_8).lines().toList(),
+            ALLOCATED_BYTES_METRIC);
       }
     } catch (IOException e) {
       return Double.NaN;

@@ -20,7 +20,9 @@ record Cost(
     double allocatedBytes,
     double writtenBytes) {
   private static final double NOT_AVAILABLE = Double.NaN;
-  private static final Cost UNKNOWN = new Cost(NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE);
+  private static final Cost UNKNOWN =
+      new Cost(
+          NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE, NOT_AVAILABLE);
 
   /**
    * Reads the current totals of the processes. CPU time and context switches are summed over the

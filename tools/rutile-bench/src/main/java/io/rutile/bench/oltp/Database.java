@@ -51,7 +51,8 @@ final class Database implements AutoCloseable {
               ResourceControlContext.newBuilder().setResourceGroupName("default"))
           .build();
 
-  private record PendingRequest(Route route, List<ByteString> keys, CompletableFuture<Response> response) {}
+  private record PendingRequest(
+      Route route, List<ByteString> keys, CompletableFuture<Response> response) {}
 
   private final ChannelPool channels;
   private final Map<Long, StoreConnection> connections = new ConcurrentHashMap<>();
@@ -126,7 +127,9 @@ final class Database implements AutoCloseable {
               .computeIfAbsent(
                   route.leader().getStoreId(), _ -> new StoreConnection(channels, address(route)))
               .send(request.apply(context, group).build());
-      sent.add(new PendingRequest(route, group, response.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)));
+      sent.add(
+          new PendingRequest(
+              route, group, response.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)));
     }
     return sent;
   }

@@ -89,7 +89,10 @@ final class LocalCluster implements AutoCloseable {
     if (!processes.isEmpty()) {
       builder
           .environment()
-          .merge("RUTILE_JAVA_OPTS", storeOptions.jvmFlags(), (existing, added) -> added + " " + existing);
+          .merge(
+              "RUTILE_JAVA_OPTS",
+              storeOptions.jvmFlags(),
+              (existing, added) -> added + " " + existing);
     }
     processes.add(builder.redirectOutput(log(processes.size()).toFile()).start());
   }

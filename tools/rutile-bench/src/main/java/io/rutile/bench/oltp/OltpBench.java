@@ -177,8 +177,11 @@ public final class OltpBench implements Callable<Integer> {
   }
 
   private void validate() {
-    require(!distributions.isEmpty() || !runningClusters.isEmpty(), "name a cluster with --dist or --pd");
-    require(runningClusters.keySet().containsAll(pids.keySet()), "--pid needs a --pd of the same name");
+    require(
+        !distributions.isEmpty() || !runningClusters.isEmpty(),
+        "name a cluster with --dist or --pd");
+    require(
+        runningClusters.keySet().containsAll(pids.keySet()), "--pid needs a --pd of the same name");
     require(!noLoad || distributions.isEmpty(), "--no-load cannot be used with --dist");
     require(
         stores > 0 && rows > 0 && threads > 0 && durationSeconds > 0 && rounds > 0,
@@ -240,14 +243,21 @@ public final class OltpBench implements Callable<Integer> {
   }
 
   private void compare(SysbenchWorkload workload) {
-    runOnAllClusters(target -> target.sessions().run(workload, TimeUnit.SECONDS.toNanos(warmupSeconds), rate));
+    runOnAllClusters(
+        target -> target.sessions().run(workload, TimeUnit.SECONDS.toNanos(warmupSeconds), rate));
     List<List<Round>> results = new ArrayList<>();
     for (int round = 0; round < rounds; round++) {
       results.add(
-          runOnAllClusters(target -> target.measure(workload, TimeUnit.SECONDS.toNanos(durationSeconds), rate)));
+          runOnAllClusters(
+              target -> target.measure(workload, TimeUnit.SECONDS.toNanos(durationSeconds), rate)));
     }
     for (int i = 0; i < clusters.size(); i++) {
-      print(Comparison.row(workload, clusters.get(i).name(), roundsOfCluster(results, i), roundsOfCluster(results, 0)));
+      print(
+          Comparison.row(
+              workload,
+              clusters.get(i).name(),
+              roundsOfCluster(results, i),
+              roundsOfCluster(results, 0)));
     }
   }
 
@@ -259,7 +269,8 @@ public final class OltpBench implements Callable<Integer> {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<CompletableFuture<T>> results =
           clusters.stream()
-              .map(target -> CompletableFuture.supplyAsync(() -> runOnCluster(work, target), executor))
+              .map(target ->
+                  CompletableFuture.supplyAsync(() -> runOnCluster(work, target), executor))
               .toList();
       return results.stream().map(Futures::await).toList();
     }
@@ -270,8 +281,7 @@ public final class OltpBench implements Callable<Integer> {
     try {
       return work.apply(target);
     } catch (RutileException e) {
-      throw new BenchException(
-          e.category(), "cluster " + target.name() + ": " + e.getMessage(), e);
+      throw new BenchException(e.category(), "cluster " + target.name() + ": " + e.getMessage(), e);
     }
   }
 

@@ -27,7 +27,8 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
           "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),
           "lock: lock waits", Pattern.compile("LockManager[.$]"),
           "lock: dead ranges",
-              Pattern.compile("DeadRangeIndex.(nextWriteNumber|endWrite|truncateRangeAt|invalidate|onReport)"));
+              Pattern.compile(
+                  "DeadRangeIndex.(nextWriteNumber|endWrite|truncateRangeAt|invalidate|onReport)"));
 
   /** Pools whose threads can run any task, so that the busiest one is not a bottleneck. */
   private static final Pattern SHARED_POOLS =

@@ -28,7 +28,9 @@ final class Session {
     this.background = background;
   }
 
-  /** Inserts the rows of one shard, with each table divided into {@code shardCount} equal shards. */
+  /**
+   * Inserts the rows of one shard, with each table divided into {@code shardCount} equal shards.
+   */
   void insertRows(int shard, int shardCount) {
     for (Table table : Table.ALL) {
       for (int first = 1 + shard * ROWS_PER_INSERT;
@@ -53,7 +55,8 @@ final class Session {
   boolean run(SysbenchWorkload load) {
     try {
       switch (load) {
-        case POINT_SELECT -> new Transaction(database, NEWEST_TS).get(randomTable().rowKey(randomId()));
+        case POINT_SELECT ->
+            new Transaction(database, NEWEST_TS).get(randomTable().rowKey(randomId()));
         case READ_ONLY -> read(begin());
         case READ_WRITE -> write(read(begin()));
         case WRITE_ONLY -> write(begin());

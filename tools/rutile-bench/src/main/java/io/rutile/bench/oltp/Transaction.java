@@ -203,7 +203,8 @@ final class Transaction {
     boolean fellBack = false;
     for (boolean locked = true; locked; ) {
       locked = false;
-      List<Response> responses = database.send(keys, (ctx, group) -> prewrite(ctx, group, minCommitTs));
+      List<Response> responses =
+          database.send(keys, (ctx, group) -> prewrite(ctx, group, minCommitTs));
       if (responses.stream().anyMatch(Transaction::reportsLostLock)) {
         throw rollBack(keys);
       }

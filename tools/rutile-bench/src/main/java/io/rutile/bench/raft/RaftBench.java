@@ -139,7 +139,8 @@ public final class RaftBench implements Callable<Integer> {
     long startCpuNanos = RaftLoad.cpuNanos();
     long deadlineNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(idleSeconds);
     clock.awaitMonotonic(deadlineNanos);
-    double cpuShare = (double) (RaftLoad.cpuNanos() - startCpuNanos) / TimeUnit.SECONDS.toNanos(idleSeconds);
+    double cpuShare =
+        (double) (RaftLoad.cpuNanos() - startCpuNanos) / TimeUnit.SECONDS.toNanos(idleSeconds);
     out.printf(
         Locale.ROOT,
         "raft idle stores=%d regions=%d seconds=%d cpuPercentOfOneCore=%.1f rssMiB=%d threads=%d%n",

@@ -79,7 +79,8 @@ final class RaftCluster implements AutoCloseable {
   private void addPeer(long region, long storeId) {
     Peer learner =
         Peer.newBuilder().setId(pd.allocId()).setStoreId(storeId).setRole(PeerRole.Learner).build();
-    changePeer(region, ConfChangeType.AddLearnerNode, learner, () -> peerOn(region, storeId) != null);
+    changePeer(
+        region, ConfChangeType.AddLearnerNode, learner, () -> peerOn(region, storeId) != null);
     await("the data on store " + storeId, () -> heartbeat(region).getPendingPeersCount() == 0);
     changePeer(
         region,
@@ -170,7 +171,8 @@ final class RaftCluster implements AutoCloseable {
         () -> {
           targetLeaders
               .entrySet()
-              .removeIf(entry -> heartbeat(entry.getKey()).getLeader().getStoreId() == entry.getValue());
+              .removeIf(
+                  entry -> heartbeat(entry.getKey()).getLeader().getStoreId() == entry.getValue());
           targetLeaders.forEach((id, storeId) ->
               pd.sendOperatorStep(
                   id,

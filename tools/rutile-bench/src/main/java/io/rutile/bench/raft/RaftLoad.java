@@ -40,7 +40,8 @@ final class RaftLoad {
     this.clock = clock;
     this.writes = writes;
     this.running = new CountDownLatch(options.inFlight);
-    this.measureStartNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(options.warmupSeconds);
+    this.measureStartNanos =
+        clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(options.warmupSeconds);
     this.endNanos = measureStartNanos + TimeUnit.SECONDS.toNanos(options.durationSeconds);
   }
 

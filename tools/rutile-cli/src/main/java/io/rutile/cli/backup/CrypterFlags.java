@@ -70,7 +70,8 @@ final class CrypterFlags {
     }
     int keyBytes = FileCipher.keyBytes(encryption);
     if (keyBytes == 0 && !bytes.isEmpty()) {
-      throw new BackupException(flagPrefix + ".key has no effect without " + flagPrefix + ".method");
+      throw new BackupException(
+          flagPrefix + ".key has no effect without " + flagPrefix + ".method");
     }
     if (bytes.size() != keyBytes) {
       throw new BackupException(

@@ -14,8 +14,8 @@ public final class Subcommands {
    * Adds subcommands to {@code line}.
    *
    * @param commands the picocli command classes
-   * @param isRequested whether the named command may run; the others get a stub with just the name and
-   *     description, for the help text
+   * @param isRequested whether the named command may run; the others get a stub with just the name
+   *     and description, for the help text
    */
   public static void add(CommandLine line, List<Class<?>> commands, Predicate<String> isRequested) {
     for (Class<?> command : commands) {

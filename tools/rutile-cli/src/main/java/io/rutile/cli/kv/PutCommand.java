@@ -42,7 +42,8 @@ final class PutCommand extends KvSubcommand {
     if (ttlSeconds != null && !raw) {
       throw usageError("--ttl needs --raw: transactional keys expire only through the Java client");
     }
-    Duration ttl = ttlSeconds == null ? null : Duration.ofSeconds(requirePositive("--ttl", ttlSeconds));
+    Duration ttl =
+        ttlSeconds == null ? null : Duration.ofSeconds(requirePositive("--ttl", ttlSeconds));
     Bytes keyBytes = decodeKey(key);
     Bytes valueBytes = value == null ? readStdin() : decode(value);
     try (Rutile db = connect()) {

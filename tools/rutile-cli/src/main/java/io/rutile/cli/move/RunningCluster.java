@@ -53,7 +53,8 @@ final class RunningCluster {
   List<String> blockers(@Nullable TlsIdentity tls, List<String> requiredSettings) {
     List<Store> metas = new ArrayList<>();
     stores.forEach(row -> metas.add(toStoreMeta(row)));
-    List<String> blockers = new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(requiredSettings));
+    List<String> blockers =
+        new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(requiredSettings));
     if (metas.isEmpty()) {
       blockers.add("PD has no registered stores");
     }

@@ -107,8 +107,16 @@ final class ClusterCommands {
                         + PdHttp.encode(a.text(0))
                         + "&value="
                         + PdHttp.encode(a.text(1, ""))))
-        .add("hot read", "[<store id>...]", "show read hotspots", (pd, a) -> showHotRegions(pd, a, "read"))
-        .add("hot write", "[<store id>...]", "show write hotspots", (pd, a) -> showHotRegions(pd, a, "write"))
+        .add(
+            "hot read",
+            "[<store id>...]",
+            "show read hotspots",
+            (pd, a) -> showHotRegions(pd, a, "read"))
+        .add(
+            "hot write",
+            "[<store id>...]",
+            "show write hotspots",
+            (pd, a) -> showHotRegions(pd, a, "write"))
         .add(
             "hot buckets",
             "[<region id>...]",

@@ -59,7 +59,8 @@ final class StoreCommands {
             "<id> <key>",
             "delete a store's label",
             (pd, a) ->
-                PdHttp.formatSuccess(pd.send("DELETE", STORE + "/" + a.number(0) + "/label", a.text(1))))
+                PdHttp.formatSuccess(
+                    pd.send("DELETE", STORE + "/" + a.number(0) + "/label", a.text(1))))
         .add(
             "store weight",
             "<id> <leader> <region>",

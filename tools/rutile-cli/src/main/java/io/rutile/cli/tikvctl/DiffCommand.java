@@ -62,7 +62,8 @@ final class DiffCommand implements Callable<Integer> {
       String host = other.host;
       if (host == null) {
         Map<String, String> items = Map.of("storage.data-dir", String.valueOf(other.dataDir));
-        try (LocalStore otherStore = LocalStore.open(TikvConfig.load(null, items, Machine.here()))) {
+        try (LocalStore otherStore =
+            LocalStore.open(TikvConfig.load(null, items, Machine.here()))) {
           compare(thisStore, otherStore);
         }
       } else {

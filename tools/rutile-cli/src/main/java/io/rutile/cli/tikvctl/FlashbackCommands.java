@@ -70,7 +70,8 @@ final class FlashbackCommands {
             Leaders leaders = new Leaders(pd, channels);
             new FlashbackRun(
                     leaders, new FlashbackGcHold(pd, Clock.system()), version, flags(), ctl::print)
-                .run(() -> ids == null ? regionAlignedRanges(leaders) : selectedRegionRanges(pd, ids));
+                .run(() ->
+                    ids == null ? regionAlignedRanges(leaders) : selectedRegionRanges(pd, ids));
             return 0;
           }));
     }

@@ -232,7 +232,8 @@ record FlashbackRun(
     // response was lost.
     Error error = response.getRegionError();
     Optional<String> retryReason =
-        retryReason(error.hasFlashbackNotPrepared() ? probe(store, slice) : error, response.getError());
+        retryReason(
+            error.hasFlashbackNotPrepared() ? probe(store, slice) : error, response.getError());
     if (retryReason.isEmpty()) {
       out.accept("region " + slice.region().getId() + " flashed back to " + version);
     }

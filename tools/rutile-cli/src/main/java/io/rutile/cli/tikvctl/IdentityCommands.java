@@ -47,7 +47,8 @@ final class IdentityCommands {
     public Integer call() {
       Map<Path, String> corrupt =
           FileCheck.corruptFiles(
-              ctl.requireConfig().engineDir(), FileEncryption.engineKeys(ctl.requireConfig(), Clock.system()));
+              ctl.requireConfig().engineDir(),
+              FileEncryption.engineKeys(ctl.requireConfig(), Clock.system()));
       corrupt.forEach((file, reason) -> ctl.print(file + ": " + reason));
       ctl.print(
           corrupt.isEmpty()

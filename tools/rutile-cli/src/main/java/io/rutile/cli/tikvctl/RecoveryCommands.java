@@ -123,9 +123,12 @@ final class RecoveryCommands {
     @Override
     public Integer call() {
       return parent.ctl.withLocalStore(store -> {
-        List<Long> regionIds = new StoreSurgery(store.records()).dropUnappliedLog(regions.selectedIds());
-        regionIds.forEach(id -> parent.ctl.print("region " + id + ": no unapplied Raft log entries"));
-        parent.ctl.print("dropped the unapplied Raft log entries of " + regionIds.size() + " regions");
+        List<Long> regionIds =
+            new StoreSurgery(store.records()).dropUnappliedLog(regions.selectedIds());
+        regionIds.forEach(
+            id -> parent.ctl.print("region " + id + ": no unapplied Raft log entries"));
+        parent.ctl.print(
+            "dropped the unapplied Raft log entries of " + regionIds.size() + " regions");
       });
     }
   }

@@ -73,7 +73,8 @@ final class RemoteStore implements StoreView {
   @Override
   public RegionRecords region(long id) {
     RegionInfoRequest request = RegionInfoRequest.newBuilder().setRegionId(id).build();
-    RegionInfoResponse info = callForRegion(id, () -> store.debug(debug -> debug.regionInfo(request)));
+    RegionInfoResponse info =
+        callForRegion(id, () -> store.debug(debug -> debug.regionInfo(request)));
     return new RegionRecords(
         id,
         info.hasRegionLocalState() ? info.getRegionLocalState() : null,

@@ -141,7 +141,9 @@ final class SimRegion {
     }
     tracedLocks = now;
     try (RegionSnapshot stored = machineSnapshot()) {
-      for (SortedTree.Node<byte[]> at = before.first(); at != null; at = before.higherEntry(at.key)) {
+      for (SortedTree.Node<byte[]> at = before.first();
+          at != null;
+          at = before.higherEntry(at.key)) {
         if (now.get(at.key) == null && stored.get(Cf.LOCK, at.key) == null) {
           sim.steps.applied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, at.key))));
         }

@@ -147,7 +147,8 @@ final class StackUnderTest implements AutoCloseable {
     RawCollector.LedRegions led =
         () ->
             List.of(
-                new RawCollector.LedRegion(CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changeCount()));
+                new RawCollector.LedRegion(
+                    CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changeCount()));
     GcWorker worker =
         storage.startGc(
             led,

@@ -223,7 +223,8 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
     }
     Keyspace keyspace = router.keyspace();
     Backoff parent = router.backoff(timeout);
-    return deleteFrom(keyspace.toRequestKey(start), keyspace.toRequestEndKey(end), parent, parent.fork())
+    return deleteFrom(
+            keyspace.toRequestKey(start), keyspace.toRequestEndKey(end), parent, parent.fork())
         .exceptionallyCompose(failure -> failAfterPartialWrite(failure, parent));
   }
 
@@ -239,7 +240,10 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
                   .setEndKey(unsafeWrap(Bytes.smallerEnd(route.end(), end)));
           return router
               .attempt(
-                  route, writeRpc(Rpc.RAW_DELETE_RANGE), c -> request.setContext(c).build(), backoff)
+                  route,
+                  writeRpc(Rpc.RAW_DELETE_RANGE),
+                  c -> request.setContext(c).build(),
+                  backoff)
               .thenCompose(response -> {
                 if (response.isEmpty()) {
                   return deleteFrom(start, end, parent, backoff);

@@ -153,7 +153,9 @@ final class Attempt<Q extends MessageLite, A> {
       router.regions().markUnreachable(route);
     }
     String hint =
-        CallFailures.isUnreachable(failure) ? router.cluster().unreachableHint(address, STORE_HINT) : "";
+        CallFailures.isUnreachable(failure)
+            ? router.cluster().unreachableHint(address, STORE_HINT)
+            : "";
     return sent && !WrongServerException.isCauseOf(failure)
         ? onUnanswered(reason, failure)
         : Futures.retryAfter(backoff.pauseForLeader(reason + hint, failure));

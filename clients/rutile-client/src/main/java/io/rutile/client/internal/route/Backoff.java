@@ -177,11 +177,12 @@ public final class Backoff {
    */
   CompletableFuture<Void> redirect(String reason) {
     lastReason = reason;
-    return ++redirects <= MAX_IMMEDIATE_REDIRECTS ? completedFuture(null) : pauseForLeader(reason, null);
+    return ++redirects <= MAX_IMMEDIATE_REDIRECTS
+        ? completedFuture(null)
+        : pauseForLeader(reason, null);
   }
 
-  private CompletableFuture<Void> pause(
-      String reason, @Nullable Throwable cause, long maxMillis) {
+  private CompletableFuture<Void> pause(String reason, @Nullable Throwable cause, long maxMillis) {
     lastReason = reason;
     lastCause = cause;
     long now = cluster.clock().monotonicNanos();
@@ -194,7 +195,9 @@ public final class Backoff {
     if (delayNanos < deadlineNanos - now) {
       cluster.watchdog().schedule(() -> due.complete(null), delayNanos);
     } else {
-      cluster.watchdog().schedule(() -> due.completeExceptionally(timeoutException()), deadlineNanos - now);
+      cluster
+          .watchdog()
+          .schedule(() -> due.completeExceptionally(timeoutException()), deadlineNanos - now);
     }
     return due;
   }

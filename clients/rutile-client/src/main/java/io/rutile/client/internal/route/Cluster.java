@@ -114,8 +114,8 @@ public final class Cluster {
     }
     return backoff
         .awaitPd(request.apply(pd))
-        .exceptionallyCompose(
-            failure -> onPdFailure(failure, backoff).thenCompose(unused -> callPd(request, backoff)));
+        .exceptionallyCompose(failure ->
+            onPdFailure(failure, backoff).thenCompose(unused -> callPd(request, backoff)));
   }
 
   /** Backs off if the failure is transient, and otherwise fails with the error for the caller. */
@@ -132,13 +132,14 @@ public final class Cluster {
   }
 
   /**
-   * Describes why the PD leader is unreachable, or returns {@code fallback} if no failure is
-   * known.
+   * Describes why the PD leader is unreachable, or returns {@code fallback} if no failure is known.
    */
   String describePdFailure(String fallback) {
     return pd.leaderFailure()
         .map(failure ->
-            "cannot reach PD's leader at " + failure + unreachableHint(failure.split(": ", 2)[0], PD_HINT))
+            "cannot reach PD's leader at "
+                + failure
+                + unreachableHint(failure.split(": ", 2)[0], PD_HINT))
         .orElse(fallback);
   }
 

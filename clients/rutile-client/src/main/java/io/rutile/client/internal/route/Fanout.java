@@ -99,7 +99,8 @@ public record Fanout<T>(
         .thenCompose(batches ->
             batches.size() == 1
                 ? sendUntilDone(batches.get(0), backoff, step)
-                : runAll(batches, parallelism, batch -> sendUntilDone(batch, backoff.fork(), step)));
+                : runAll(
+                    batches, parallelism, batch -> sendUntilDone(batch, backoff.fork(), step)));
   }
 
   private CompletableFuture<Void> sendUntilDone(Batch<T> batch, Backoff backoff, Step<T> step) {
@@ -108,7 +109,8 @@ public record Fanout<T>(
             done
                 ? completedFuture(null)
                 : split(batch.items(), new ArrayList<>(), backoff)
-                    .thenCompose(subBatches -> runAll(subBatches, 1, subBatch -> sendUntilDone(subBatch, backoff, step))));
+                    .thenCompose(subBatches ->
+                        runAll(subBatches, 1, subBatch -> sendUntilDone(subBatch, backoff, step))));
   }
 
   private CompletableFuture<List<Batch<T>>> split(

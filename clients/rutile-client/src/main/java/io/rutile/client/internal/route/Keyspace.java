@@ -35,7 +35,9 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
 
   /** Returns a keyspace without a prefix, for tools that pass complete request keys. */
   public static Keyspace wholeCluster(APIVersion storageApiVersion) {
-    return storageApiVersion == APIVersion.V2 ? new Keyspace(storageApiVersion, Bytes.EMPTY, true) : TXN_V1;
+    return storageApiVersion == APIVersion.V2
+        ? new Keyspace(storageApiVersion, Bytes.EMPTY, true)
+        : TXN_V1;
   }
 
   private static Keyspace v2(byte[] prefix) {

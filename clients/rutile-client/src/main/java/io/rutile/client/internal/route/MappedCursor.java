@@ -27,9 +27,12 @@ public final class MappedCursor implements Cursor {
    * @param mapper must preserve the entry's key; receives the value even in a keys-only scan
    */
   public MappedCursor(
-      Function<ScanSpec, Cursor> cursorFactory, ScanSpec spec, Function<Entry, Optional<Entry>> mapper) {
+      Function<ScanSpec, Cursor> cursorFactory,
+      ScanSpec spec,
+      Function<Entry, Optional<Entry>> mapper) {
     this.source =
-        cursorFactory.apply(new ScanSpec(spec.start(), spec.end(), spec.reverse(), false, Long.MAX_VALUE));
+        cursorFactory.apply(
+            new ScanSpec(spec.start(), spec.end(), spec.reverse(), false, Long.MAX_VALUE));
     this.mapper = mapper;
     this.keysOnly = spec.keysOnly();
     this.remaining = spec.limit();

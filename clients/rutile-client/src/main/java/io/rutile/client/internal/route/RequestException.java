@@ -133,8 +133,7 @@ public final class RequestException extends RutileException {
 
   /** Returns whether a future's failure is of one of these kinds. */
   public static boolean hasKind(Throwable failure, Kind... kinds) {
-    return Futures.unwrap(failure) instanceof RequestException e
-        && List.of(kinds).contains(e.kind);
+    return Futures.unwrap(failure) instanceof RequestException e && List.of(kinds).contains(e.kind);
   }
 
   public Kind kind() {

@@ -59,7 +59,9 @@ public final class ResponseLimit {
                   .redirect("the response is too large")
                   .thenCompose(unused ->
                       Fanout.runAll(
-                          subBatches, 1, keys -> fanout.run(keys, backoff, withSplitOnOversize(fanout, step))))
+                          subBatches,
+                          1,
+                          keys -> fanout.run(keys, backoff, withSplitOnOversize(fanout, step))))
                   .thenApply(done -> true);
             });
   }

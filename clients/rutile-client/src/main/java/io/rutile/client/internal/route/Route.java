@@ -114,6 +114,7 @@ public final class Route {
   }
 
   private Route withPeer(Peer peer, int newFailedAttempts) {
-    return new Route(meta, start, end, context.toBuilder().setPeer(peer).build(), newFailedAttempts);
+    return new Route(
+        meta, start, end, context.toBuilder().setPeer(peer).build(), newFailedAttempts);
   }
 }

@@ -85,7 +85,8 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
 
   <Q, A> Call<A> send(Rpc.BatchCodec<Q, A> codec, Q request) {
     Command<A> command =
-        new Command<>(codec.request().apply(Request.newBuilder(), request).build(), codec.response());
+        new Command<>(
+            codec.request().apply(Request.newBuilder(), request).build(), codec.response());
     Status closed;
     boolean schedule = false;
     synchronized (this) {

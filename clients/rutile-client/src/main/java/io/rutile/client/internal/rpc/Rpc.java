@@ -201,7 +201,8 @@ public record Rpc<Q extends MessageLite, A>(
           new Rpc<>(
               TikvGrpc.getKVPessimisticRollbackMethod(),
               PessimisticRollbackResponse::getRegionError,
-              new BatchCodec<>(Request.Builder::setPessimisticRollback, Response::getPessimisticRollback),
+              new BatchCodec<>(
+                  Request.Builder::setPessimisticRollback, Response::getPessimisticRollback),
               Resend.SAFE);
   public static final Rpc<TxnHeartBeatRequest, TxnHeartBeatResponse> TXN_HEART_BEAT =
       new Rpc<>(
@@ -220,7 +221,8 @@ public record Rpc<Q extends MessageLite, A>(
           new Rpc<>(
               TikvGrpc.getKvCheckSecondaryLocksMethod(),
               CheckSecondaryLocksResponse::getRegionError,
-              new BatchCodec<>(Request.Builder::setCheckSecondaryLocks, Response::getCheckSecondaryLocks),
+              new BatchCodec<>(
+                  Request.Builder::setCheckSecondaryLocks, Response::getCheckSecondaryLocks),
               Resend.SAFE);
   public static final Rpc<ScanLockRequest, ScanLockResponse> SCAN_LOCK =
       new Rpc<>(

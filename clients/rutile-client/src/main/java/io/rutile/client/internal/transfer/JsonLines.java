@@ -117,13 +117,15 @@ public final class JsonLines {
     }
     if (json.peek() != JsonToken.STRING) {
       String actualType = json.peek().name().replace("BEGIN_", "").toLowerCase(Locale.ROOT);
-      throw new IllegalArgumentException("\"" + name + "\" must be a string, not a JSON " + actualType);
+      throw new IllegalArgumentException(
+          "\"" + name + "\" must be a string, not a JSON " + actualType);
     }
     String text = json.nextString();
     try {
       return name.endsWith(HEX_SUFFIX) ? HexFormat.of().parseHex(text) : StrictUtf8.encode(text);
     } catch (IllegalArgumentException e) {
-      String expected = name.endsWith(HEX_SUFFIX) ? "hexadecimal, two digits per byte" : "valid Unicode";
+      String expected =
+          name.endsWith(HEX_SUFFIX) ? "hexadecimal, two digits per byte" : "valid Unicode";
       throw new IllegalArgumentException("\"" + name + "\" is not " + expected, e);
     }
   }

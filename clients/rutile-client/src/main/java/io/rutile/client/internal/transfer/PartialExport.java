@@ -56,7 +56,8 @@ public final class PartialExport implements Closeable {
    * private file stays private.
    */
   public void inheritPermissions(Path target) throws IOException {
-    PosixFileAttributeView attributes = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+    PosixFileAttributeView attributes =
+        Files.getFileAttributeView(path, PosixFileAttributeView.class);
     if (attributes == null || !Files.exists(target)) {
       return;
     }

@@ -197,7 +197,8 @@ final class Committer {
                 .apply(commitTs)
                 // A long validation must not use up the timeout of the primary's commit request.
                 .thenCompose(unused ->
-                    commitPrimary(commitTs, prewriter.validatesReads() ? backoff.fork() : backoff)));
+                    commitPrimary(
+                        commitTs, prewriter.validatesReads() ? backoff.fork() : backoff)));
   }
 
   private CompletableFuture<Optional<Long>> commitPrimary(long commitTs, Backoff backoff) {
@@ -275,7 +276,9 @@ final class Committer {
     return snapshot
         .checkSafePoint()
         .handle((unused, safePointFailure) -> {
-          throw safePointFailure == null ? rollBackAndTranslate(failure) : token().undetermined(Futures.unwrap(safePointFailure));
+          throw safePointFailure == null
+              ? rollBackAndTranslate(failure)
+              : token().undetermined(Futures.unwrap(safePointFailure));
         });
   }
 

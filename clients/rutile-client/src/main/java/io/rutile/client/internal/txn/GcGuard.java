@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param safePoint null to disable the check
  * @param skipCheckUntilNanos monotonic time until which the check is skipped
  */
-record GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, long skipCheckUntilNanos) {
+record GcGuard(
+    Router router, @Nullable SafePoint safePoint, long timestamp, long skipCheckUntilNanos) {
   static final long SKIP_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Returns the result of a read, or fails if GC may have affected it. */

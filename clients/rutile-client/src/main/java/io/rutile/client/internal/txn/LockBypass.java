@@ -50,7 +50,10 @@ final class LockBypass {
 
   /** Returns the start timestamps of the transactions whose locks the read can ignore. */
   synchronized List<Long> ignorableTxns() {
-    return visibleByStartTs.entrySet().stream().filter(e -> !e.getValue()).map(Map.Entry::getKey).toList();
+    return visibleByStartTs.entrySet().stream()
+        .filter(e -> !e.getValue())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   synchronized Context addTo(Context context) {

@@ -55,7 +55,8 @@ public final class LockResolver {
    * Resolves the locks that blocked a read, and completes when the read should be retried. Fails if
    * any error is not a lock.
    */
-  CompletableFuture<Void> resolveForRead(List<KeyError> errors, LockBypass bypass, Backoff backoff) {
+  CompletableFuture<Void> resolveForRead(
+      List<KeyError> errors, LockBypass bypass, Backoff backoff) {
     return resolve(KeyErrors.extractLocks(errors, router.keyspace()), bypass, backoff)
         .thenCompose(liveLocks -> backOffIfLocked(liveLocks, backoff));
   }
@@ -174,7 +175,8 @@ public final class LockResolver {
   }
 
   /** Commits the locks of one owner at {@code commitTs}, or rolls them back if it is 0. */
-  private CompletableFuture<Void> commitOrRollBack(List<LockInfo> locks, long commitTs, Backoff backoff) {
+  private CompletableFuture<Void> commitOrRollBack(
+      List<LockInfo> locks, long commitTs, Backoff backoff) {
     LockInfo first = locks.get(0);
     List<ByteString> keys =
         locks.stream()

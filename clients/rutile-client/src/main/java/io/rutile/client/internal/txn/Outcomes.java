@@ -49,7 +49,10 @@ record Outcomes(Router router, @Nullable SafePoint safePoint) {
         .thenCompose(commitTs ->
             router.cluster().latestTimestamp() >= commitTs - 1
                 ? completedFuture(commitTs)
-                : router.cluster().timestampAtLeast(commitTs - 1, backoff).thenApply(now -> commitTs));
+                : router
+                    .cluster()
+                    .timestampAtLeast(commitTs - 1, backoff)
+                    .thenApply(now -> commitTs));
   }
 
   /**

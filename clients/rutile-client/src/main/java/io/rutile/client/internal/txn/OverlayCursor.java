@@ -26,8 +26,8 @@ final class OverlayCursor implements Cursor {
   private final NavigableMap<byte[], Optional<byte[]>> bufferedWrites;
 
   /**
-   * The pending increments by key. For these keys, {@code bufferedWrites} holds the result that applies if no
-   * value is stored.
+   * The pending increments by key. For these keys, {@code bufferedWrites} holds the result that
+   * applies if no value is stored.
    */
   private final Map<byte[], Long> increments;
 
@@ -99,7 +99,9 @@ final class OverlayCursor implements Cursor {
    */
   private List<Entry> merge(List<Entry> page) {
     NavigableMap<byte[], Optional<byte[]>> covered =
-        page.isEmpty() ? bufferedWrites : bufferedWrites.headMap(page.get(page.size() - 1).key(), true);
+        page.isEmpty()
+            ? bufferedWrites
+            : bufferedWrites.headMap(page.get(page.size() - 1).key(), true);
     NavigableMap<byte[], Optional<byte[]>> all = new TreeMap<>(covered);
     for (Entry entry : page) {
       Optional<byte[]> value = Optional.of(entry.value());

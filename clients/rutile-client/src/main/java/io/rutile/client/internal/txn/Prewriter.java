@@ -270,7 +270,9 @@ final class Prewriter {
    */
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
-    if (backoff.isUndetermined() && undetermined() && errors.stream().anyMatch(this::mayRegainLock)) {
+    if (backoff.isUndetermined()
+        && undetermined()
+        && errors.stream().anyMatch(this::mayRegainLock)) {
       throw new RequestException(
           Kind.UNDETERMINED, "a pessimistic lock was lost while a prewrite was in flight");
     }
@@ -298,6 +300,7 @@ final class Prewriter {
    * removed, and would accept a lock that a delayed request has reacquired.
    */
   private boolean mayRegainLock(KeyError error) {
-    return KeyErrors.isLockReplaced(error) || (KeyErrors.isLockLost(error) && locks.hasUnansweredLockRequest());
+    return KeyErrors.isLockReplaced(error)
+        || (KeyErrors.isLockLost(error) && locks.hasUnansweredLockRequest());
   }
 }

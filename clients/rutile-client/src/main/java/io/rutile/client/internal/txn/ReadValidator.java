@@ -210,7 +210,8 @@ final class ReadValidator {
    * commits above the commit ts or is already gone. If it was committed, the next check of its key
    * fails.
    */
-  private CompletableFuture<?> resolveLocks(Route route, List<WriteConflict> locks, Backoff backoff) {
+  private CompletableFuture<?> resolveLocks(
+      Route route, List<WriteConflict> locks, Backoff backoff) {
     BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setVersion(commitTs);
     locks.stream().map(WriteConflict::getKey).distinct().forEach(request::addKeys);
     return router

@@ -86,7 +86,9 @@ public final class SnapshotReader {
                 .setVersion(timestamp)
                 .build();
     return Futures.retry(() ->
-            router.send(requestKey, Rpc.GET, request, backoff).thenCompose(r -> handleGetResponse(r, backoff)))
+            router
+                .send(requestKey, Rpc.GET, request, backoff)
+                .thenCompose(r -> handleGetResponse(r, backoff)))
         .thenCompose(value -> gc.verify(value, timeout));
   }
 
@@ -156,7 +158,10 @@ public final class SnapshotReader {
             .setVersion(timestamp);
     return router
         .attempt(
-            route, page.selectRpc(Rpc.SCAN), c -> request.setContext(bypass.addTo(c)).build(), backoff)
+            route,
+            page.selectRpc(Rpc.SCAN),
+            c -> request.setContext(bypass.addTo(c)).build(),
+            backoff)
         .thenCompose(response ->
             Futures.ifPresent(response, r -> handleLocks(r.getError(), r.getPairsList(), backoff)));
   }

@@ -176,8 +176,8 @@ public final class Txn {
     return withIncrement(
         key,
         lock(List.of(key), buffered != null)
-            .thenApply(
-                latest -> buffered != null ? buffered : latest.stream().findFirst().map(Entry::value)));
+            .thenApply(latest ->
+                buffered != null ? buffered : latest.stream().findFirst().map(Entry::value)));
   }
 
   private CompletableFuture<List<Entry>> lock(List<byte[]> keys, boolean written) {
@@ -185,7 +185,9 @@ public final class Txn {
     List<ByteString> requestKeys = keys.stream().map(buffer::requestKey).toList();
     return locks.enqueue(() -> {
       if (written) {
-        requestKeys.stream().filter(key -> !locks.held().containsKey(key)).forEach(writtenBeforeLock::add);
+        requestKeys.stream()
+            .filter(key -> !locks.held().containsKey(key))
+            .forEach(writtenBeforeLock::add);
       }
       return locks.acquire(requestKeys).thenApply(done -> lockedValues(keys, requestKeys));
     });
@@ -276,7 +278,8 @@ public final class Txn {
       case ACTIVE, ROLLED_BACK -> false;
       case COMMITTING -> true;
       case COMMITTED -> committer != null;
-      case COMMIT_FAILED -> RequestException.hasKind(requireNonNull(commitFailure), Kind.UNDETERMINED);
+      case COMMIT_FAILED ->
+          RequestException.hasKind(requireNonNull(commitFailure), Kind.UNDETERMINED);
     };
   }
 

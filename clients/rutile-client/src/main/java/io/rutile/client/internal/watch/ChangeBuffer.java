@@ -31,7 +31,10 @@ public final class ChangeBuffer {
 
   private final NavigableSet<Version> changes = new TreeSet<>(Version.ORDER);
 
-  /** The commit ts of each change that was {@linkplain #pollUnacknowledged borrowed} and not acknowledged. */
+  /**
+   * The commit ts of each change that was {@linkplain #pollUnacknowledged borrowed} and not
+   * acknowledged.
+   */
   private final PriorityQueue<Long> unacknowledged = new PriorityQueue<>();
 
   private final MemoryUse memory;

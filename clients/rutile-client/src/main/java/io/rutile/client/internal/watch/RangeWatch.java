@@ -47,7 +47,8 @@ public final class RangeWatch implements Subscription.Owner {
     this.start = start;
     this.end = end;
     this.memory = new MemoryUse(group.usedBytes());
-    this.buffer = new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::applyBackpressure));
+    this.buffer =
+        new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::applyBackpressure));
   }
 
   /** Returns the buffer. Any thread may call this. */

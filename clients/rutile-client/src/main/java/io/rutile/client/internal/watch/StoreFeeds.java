@@ -133,7 +133,9 @@ final class StoreFeeds implements Feeds {
         long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener) {
       StoreStream stream =
           streams.compute(
-              store, (key, existing) -> existing == null || existing.isClosed() ? openStream(store) : existing);
+              store,
+              (key, existing) ->
+                  existing == null || existing.isClosed() ? openStream(store) : existing);
       RegionFeed feed =
           new RegionFeed(
               new RegionFeed.Target(route, stream, requestId, start, end),

@@ -62,7 +62,8 @@ class ReadSetTest {
       reads.add(new KeyRange(key(0), key(i)));
     }
 
-    assertThat(reads.excludingWritten(Set.of()).ranges()).containsExactly(new KeyRange(key(0), key(99)));
+    assertThat(reads.excludingWritten(Set.of()).ranges())
+        .containsExactly(new KeyRange(key(0), key(99)));
   }
 
   private static byte[] key(int number) {

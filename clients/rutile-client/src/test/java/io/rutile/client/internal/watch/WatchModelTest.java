@@ -143,7 +143,8 @@ class WatchModelTest {
     }
     cluster.safePoint = cluster.timestamp();
     assertThatThrownBy(() -> catchUp(slow))
-        .matches(failure -> RequestException.hasKind(failure, RequestException.Kind.SNAPSHOT_TOO_OLD));
+        .matches(
+            failure -> RequestException.hasKind(failure, RequestException.Kind.SNAPSHOT_TOO_OLD));
     assertThat(slow.received).isNotEmpty();
     slow.verify();
   }
@@ -158,7 +159,8 @@ class WatchModelTest {
     catchUp(reader);
     cluster.commitInThePast(reader.watch.buffer().checkpoint());
     assertThatThrownBy(() -> catchUp(reader))
-        .matches(failure -> RequestException.hasKind(failure, RequestException.Kind.MISSED_CHANGES));
+        .matches(
+            failure -> RequestException.hasKind(failure, RequestException.Kind.MISSED_CHANGES));
   }
 
   private void step() {

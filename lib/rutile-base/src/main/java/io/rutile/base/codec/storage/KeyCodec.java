@@ -1,8 +1,8 @@
 package io.rutile.base.codec.storage;
 
+import static io.rutile.base.codec.MemComparable.ENCODED_GROUP_SIZE;
 import static io.rutile.base.codec.MemComparable.FULL_GROUP_MARKER;
 import static io.rutile.base.codec.MemComparable.GROUP_SIZE;
-import static io.rutile.base.codec.MemComparable.ENCODED_GROUP_SIZE;
 import static io.rutile.base.codec.MemComparable.invalidEncoding;
 
 import io.rutile.base.codec.MemComparable;

@@ -163,7 +163,9 @@ public final class SstCatalog {
     if (fileSummary.compressionRatio() < samples.getFirst().compressionRatio()) {
       return samples.getFirst();
     }
-    return fileSummary.compressionRatio() > samples.getLast().compressionRatio() ? samples.getLast() : fileSummary;
+    return fileSummary.compressionRatio() > samples.getLast().compressionRatio()
+        ? samples.getLast()
+        : fileSummary;
   }
 
   /**
@@ -199,8 +201,8 @@ public final class SstCatalog {
   }
 
   /**
-   * Returns the file's newest timestamp, or null until a scan has {@linkplain #setNewestTimestamp recorded}
-   * it.
+   * Returns the file's newest timestamp, or null until a scan has {@linkplain #setNewestTimestamp
+   * recorded} it.
    */
   public @Nullable NewestTimestamp newestTimestamp(String name) {
     return cached(name).newest;

@@ -66,7 +66,12 @@ public final class CachedLookup {
       long pinned =
           (long)
               GET.invokeExact(
-                  arguments, readOptions, arguments + CF_OFFSET, arguments + KEY_OFFSET, (long) key.length, arguments + ERROR_OFFSET);
+                  arguments,
+                  readOptions,
+                  arguments + CF_OFFSET,
+                  arguments + KEY_OFFSET,
+                  (long) key.length,
+                  arguments + ERROR_OFFSET);
       long error = OffHeap.getLong(arguments + ERROR_OFFSET);
       if (error == 0) {
         return pinned == 0 ? null : copyAndUnpin(pinned, arguments + LENGTH_OFFSET);

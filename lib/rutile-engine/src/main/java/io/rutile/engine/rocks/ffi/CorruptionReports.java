@@ -22,7 +22,8 @@ public final class CorruptionReports {
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionReports.class);
   private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Clock CLOCK = Clock.system();
-  private static final AtomicLong LAST_LOGGED = new AtomicLong(CLOCK.monotonicNanos() - LOG_INTERVAL_NANOS);
+  private static final AtomicLong LAST_LOGGED =
+      new AtomicLong(CLOCK.monotonicNanos() - LOG_INTERVAL_NANOS);
 
   private static final Pattern DATA_FILE = Pattern.compile("/(\\d{6,}\\.(sst|blob))\\b");
   private static final Pattern LOST_DATA =

@@ -99,7 +99,8 @@ public final class NativeCompactionFilters {
   public static void install(Options options, CompactionFilter filter) {
     int index = register(filter);
     try {
-      long factory = (long) CREATE_FACTORY.invokeExact((long) index, DESTROY_FACTORY, BEGIN, NAME_OF);
+      long factory =
+          (long) CREATE_FACTORY.invokeExact((long) index, DESTROY_FACTORY, BEGIN, NAME_OF);
       SET_FACTORY.invokeExact(options.getNativeHandle(), factory);
     } catch (Throwable e) {
       throw new IllegalStateException("failed to install the compaction filter", e);

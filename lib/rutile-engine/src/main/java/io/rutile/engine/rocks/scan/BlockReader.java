@@ -55,8 +55,7 @@ public final class BlockReader implements AutoCloseable {
   /**
    * The database to read.
    *
-   * @param cfs the CFs that may be read directly; scans of the others always use RocksDB's
-   *     iterator
+   * @param cfs the CFs that may be read directly; scans of the others always use RocksDB's iterator
    * @param fileOptions creates options with the database's environment, which the reader frees
    */
   public record Dependencies(
@@ -243,7 +242,10 @@ public final class BlockReader implements AutoCloseable {
       List<AutoCloseable> resources) {
     org.rocksdb.ReadOptions rocksReadOptions = new org.rocksdb.ReadOptions();
     resources.add(rocksReadOptions);
-    rocksReadOptions.setReadTier(ReadTier.MEMTABLE_TIER).setTotalOrderSeek(true).setSnapshot(snapshot);
+    rocksReadOptions
+        .setReadTier(ReadTier.MEMTABLE_TIER)
+        .setTotalOrderSeek(true)
+        .setSnapshot(snapshot);
     rocksReadOptions.setMaxSkippableInternalKeys(maxSkipped);
     Slice from = new Slice(lower);
     resources.add(from);

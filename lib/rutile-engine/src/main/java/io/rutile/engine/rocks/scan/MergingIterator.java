@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by one cursor.
  */
 final class MergingIterator implements AutoCloseable {
-  /** A value of {@link #fencePrefixLength} that forces the next key to be compared with the fence. */
+  /**
+   * A value of {@link #fencePrefixLength} that forces the next key to be compared with the fence.
+   */
   private static final int ALWAYS_COMPARE = Integer.MAX_VALUE;
 
   /** The initial look-ahead, when the distance to the fence is unknown. */
@@ -77,7 +79,10 @@ final class MergingIterator implements AutoCloseable {
     SortedRun run = current;
     while (run != null) {
       run.consumed = true;
-      if (run.next() && (run.sharedPrefixLength > fencePrefixLength || fenceLength == 0 || isBeforeFence(run))) {
+      if (run.next()
+          && (run.sharedPrefixLength > fencePrefixLength
+              || fenceLength == 0
+              || isBeforeFence(run))) {
         if (!run.deleted) {
           return true;
         }
@@ -158,7 +163,8 @@ final class MergingIterator implements AutoCloseable {
     }
     fencePrefixLength = commonPrefix;
     return Byte.compareUnsigned(
-            OffHeap.getByte(run.keyAddress + commonPrefix), OffHeap.getByte(fenceAddress + commonPrefix))
+            OffHeap.getByte(run.keyAddress + commonPrefix),
+            OffHeap.getByte(fenceAddress + commonPrefix))
         < 0;
   }
 

@@ -35,8 +35,8 @@ abstract class SortedRun implements AutoCloseable {
   abstract boolean next();
 
   /**
-   * Reads up to {@code maxEntries} further entries of the current block into the batch, and returns the
-   * count.
+   * Reads up to {@code maxEntries} further entries of the current block into the batch, and returns
+   * the count.
    */
   int lookAhead(LookAheadBatch batch, int maxEntries) {
     return 0;

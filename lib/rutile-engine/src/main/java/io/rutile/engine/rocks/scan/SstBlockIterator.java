@@ -71,7 +71,11 @@ final class SstBlockIterator extends SortedRun {
    * @param sequence the snapshot's sequence number
    */
   SstBlockIterator(
-      SstFileCache cache, List<String> files, boolean unordered, ReadOptions readOptions, long sequence) {
+      SstFileCache cache,
+      List<String> files,
+      boolean unordered,
+      ReadOptions readOptions,
+      long sequence) {
     this.cache = cache;
     this.files = files;
     this.unordered = unordered;
@@ -129,9 +133,12 @@ final class SstBlockIterator extends SortedRun {
       boolean sameUserKey =
           stored == storedLength
               && (sharedBytes >= stored - TRAILER_BYTES
-                  || (sharedBytes == 0 && OffHeap.equal(position, keyAddress, stored - TRAILER_BYTES)));
+                  || (sharedBytes == 0
+                      && OffHeap.equal(position, keyAddress, stored - TRAILER_BYTES)));
       if (!sameUserKey) {
-        if (unsharedBytes < TRAILER_BYTES || stored > MAX_KEY_BYTES + TRAILER_BYTES || sharedBytes > storedLength) {
+        if (unsharedBytes < TRAILER_BYTES
+            || stored > MAX_KEY_BYTES + TRAILER_BYTES
+            || sharedBytes > storedLength) {
           throw new FallbackException("failed to decode an SST entry");
         }
         long trailer = OffHeap.getLong(position + unsharedBytes - TRAILER_BYTES);
@@ -191,7 +198,9 @@ final class SstBlockIterator extends SortedRun {
       }
       int stored = sharedBytes + unsharedBytes;
       // At the end of the block, the header is all zeros.
-      if (unsharedBytes < TRAILER_BYTES || sharedBytes > previousKeyLength || key + stored > keysEnd) {
+      if (unsharedBytes < TRAILER_BYTES
+          || sharedBytes > previousKeyLength
+          || key + stored > keysEnd) {
         break;
       }
       long value = position + unsharedBytes;
@@ -207,7 +216,8 @@ final class SstBlockIterator extends SortedRun {
       }
       int keyBytes = stored - TRAILER_BYTES;
       if (sharedBytes == 0) {
-        sharedBytes = OffHeap.mismatch(key, keyBytes, previousKey, previousKeyLength - TRAILER_BYTES);
+        sharedBytes =
+            OffHeap.mismatch(key, keyBytes, previousKey, previousKeyLength - TRAILER_BYTES);
       }
       if (sharedBytes >= keyBytes && stored == previousKeyLength) {
         break;

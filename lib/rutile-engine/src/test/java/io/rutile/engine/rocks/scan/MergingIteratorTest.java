@@ -11,8 +11,8 @@ import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.LookAheadBatch;
 import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
@@ -287,7 +287,8 @@ class MergingIteratorTest {
 
   private static @Nullable MergingIterator scanBlocks(
       EngineSnapshot snapshot, byte[] lower, byte[] upper, int skippedMax) {
-    try (InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
+    try (InPlaceCursor cursor =
+        snapshot.inPlaceCursor(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
       return ((NativeCursor) cursor).scanBlocks(lower, skippedMax);
     }
   }
@@ -496,7 +497,8 @@ class MergingIteratorTest {
       assertThat(virtual.submit(() -> usesBlockReader(engine)).get()).isFalse();
       ReadOptions options = ReadOptions.DEFAULT.withEntries(1000);
       try (EngineSnapshot snapshot = engine.snapshot();
-          InPlaceCursor cursor = snapshot.inPlaceCursor(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, options)) {
+          InPlaceCursor cursor =
+              snapshot.inPlaceCursor(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, options)) {
         cursor.hold();
         assertThat(cursor.seekToFirst() && cursor.next()).isTrue();
         assertThat(cursor.lookAhead(1)).as("read from blocks").isNotNull();
@@ -532,7 +534,8 @@ class MergingIteratorTest {
       for (int scan = 0; scan < 60; scan++) {
         try (EngineSnapshot snapshot = engine.snapshot();
             InPlaceCursor cursor =
-                snapshot.inPlaceCursor(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+                snapshot.inPlaceCursor(
+                    Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
           checkOneVersion(cursor);
         }
       }

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * so that its own store can take the new one. That requires a majority of the region's voters to be
  * intact: connected, caught up and not corrupt. A store accepts no new peer until all replicas in
  * the corrupt file have been removed. So these removals begin only when all of them are possible,
- * and PD {@linkplain #blockReason would add the peers back}. The remaining voters must also have free
- * space, or the leader rejects the change.
+ * and PD {@linkplain #blockReason would add the peers back}. The remaining voters must also have
+ * free space, or the leader rejects the change.
  *
  * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center, and is
  * otherwise kept unless its store is rebuilding.
@@ -115,11 +115,14 @@ public final class CorruptPeerRepair {
     boolean allRemovable = removable.size() == all.size();
     List<Operator> operators =
         removable.stream()
-            .filter(
-                corruptPeer -> RegionInfo.isLearner(corruptPeer.peer()) || (allRemovable && !hasUrgentOperator(corruptPeer.region())))
+            .filter(corruptPeer ->
+                RegionInfo.isLearner(corruptPeer.peer())
+                    || (allRemovable && !hasUrgentOperator(corruptPeer.region())))
             .filter(corruptPeer -> !isBeingRemoved(corruptPeer))
-            .filter(corruptPeer -> store.isRebuilding() || !isNewLearner(corruptPeer, firstReported))
-            .map(corruptPeer -> plan(REMOVAL, corruptPeer.region()).removeCorrupt(store.id()).build())
+            .filter(
+                corruptPeer -> store.isRebuilding() || !isNewLearner(corruptPeer, firstReported))
+            .map(corruptPeer ->
+                plan(REMOVAL, corruptPeer.region()).removeCorrupt(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
     return new Removals(operators, firstBlockReason);
@@ -138,7 +141,8 @@ public final class CorruptPeerRepair {
           + store.id()
           + "`";
     }
-    boolean orphan = planning.usesPlacementRules() && planning.fit(region).of(corrupt.peer().getId()) == null;
+    boolean orphan =
+        planning.usesPlacementRules() && planning.fit(region).of(corrupt.peer().getId()) == null;
     if (orphan && RegionInfo.isLearner(corrupt.peer())) {
       return null;
     }
@@ -234,7 +238,8 @@ public final class CorruptPeerRepair {
     long healthyVoters = region.voters().stream().filter(peer -> isIntact(region, peer)).count();
     return isStable(region)
         && healthyVoters > region.voters().size() / 2
-        && (RegionInfo.isLearner(corrupt.peer()) || findSpareStore(region, corrupt.peer()).isNone());
+        && (RegionInfo.isLearner(corrupt.peer())
+            || findSpareStore(region, corrupt.peer()).isNone());
   }
 
   private boolean isBeingRemoved(CorruptPeer corrupt) {
@@ -314,14 +319,19 @@ public final class CorruptPeerRepair {
     if (ruleFit == null) {
       return Choice.none("no rule needs the peer");
     }
-    return findSpareStore(selector(region, ruleFit.rule()).withoutCorruptStores(), old, ruleFit.peers(), fit.orphans());
+    return findSpareStore(
+        selector(region, ruleFit.rule()).withoutCorruptStores(),
+        old,
+        ruleFit.peers(),
+        fit.orphans());
   }
 
   /**
    * Finds a store for the replacement. An existing extra peer, such as one left by an interrupted
    * operator, is preferred to adding a new peer.
    */
-  private Choice findSpareStore(StoreSelector baseSelector, Peer old, List<Peer> placed, List<Peer> extra) {
+  private Choice findSpareStore(
+      StoreSelector baseSelector, Peer old, List<Peer> placed, List<Peer> extra) {
     StoreSelector selector = baseSelector;
     String site = siteOfSoleVoter(selector.region(), old);
     if (site != null) {

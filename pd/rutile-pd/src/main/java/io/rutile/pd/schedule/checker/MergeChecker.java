@@ -114,7 +114,9 @@ public final class MergeChecker {
     }
     // Each size is rounded down to whole MiB.
     long bytes = (source.sizeMib() + target.sizeMib() + 2) << 20;
-    return image.regionSizes(target).isOversized(bytes, source.flow().keys() + target.flow().keys());
+    return image
+        .regionSizes(target)
+        .isOversized(bytes, source.flow().keys() + target.flow().keys());
   }
 
   private @Nullable RegionInfo selectTarget(Planning planning, RegionInfo region) {

@@ -33,7 +33,9 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
       return NONE;
     }
     RuleSet rules =
-        planning.usesPlacementRules() ? planning.rules() : RuleSet.ofConfig(image.config().replication());
+        planning.usesPlacementRules()
+            ? planning.rules()
+            : RuleSet.ofConfig(image.config().replication());
     List<RegionInfo> underReplicated = new ArrayList<>();
     RegionTree tree = image.regions().tree();
     tree.forEach(
@@ -44,7 +46,8 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
           }
           return true;
         });
-    int repairable = (int) underReplicated.stream().filter(region -> hasQuorum(region, image)).count();
+    int repairable =
+        (int) underReplicated.stream().filter(region -> hasQuorum(region, image)).count();
     return new MissingReplicas(repairable, underReplicated.size() - repairable);
   }
 

@@ -43,7 +43,8 @@ public final class RegionMerge {
     byte[] start = first.startKey();
     byte[] end = second.endKey();
     return !planning.labels().boundariesWithin(start, end).isEmpty()
-        || (planning.usesPlacementRules() && !planning.rules().boundariesWithin(start, end).isEmpty())
+        || (planning.usesPlacementRules()
+            && !planning.rules().boundariesWithin(start, end).isEmpty())
         || isTableBoundary(planning, first, second);
   }
 
@@ -55,7 +56,8 @@ public final class RegionMerge {
   }
 
   /** Whether merging would add peers to a store that is being removed, only to move them again. */
-  public static boolean addsPeerToOfflineStore(Planning planning, RegionInfo source, RegionInfo target) {
+  public static boolean addsPeerToOfflineStore(
+      Planning planning, RegionInfo source, RegionInfo target) {
     for (Peer peer : target.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
       if (source.peerOnStore(peer.getStoreId()) == null && (store == null || !store.isUp())) {
@@ -66,7 +68,11 @@ public final class RegionMerge {
   }
 
   public static Proposal merge(
-      Planning planning, String description, OperatorKind kind, RegionInfo source, RegionInfo target) {
+      Planning planning,
+      String description,
+      OperatorKind kind,
+      RegionInfo source,
+      RegionInfo target) {
     List<OperatorStep> steps = new ArrayList<>();
     Map<Long, Boolean> targetRoles = learners(target);
     if (!learners(source).equals(targetRoles)) {

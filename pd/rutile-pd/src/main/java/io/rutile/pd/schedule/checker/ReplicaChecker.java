@@ -103,7 +103,8 @@ public final class ReplicaChecker {
     StoreInfo target = choice.store();
     return target == null
         ? Proposal.blocked(choice.reason())
-        : proposeOrBlock(move.apply(target).build(), "no peer id is available, or no peer can become leader");
+        : proposeOrBlock(
+            move.apply(target).build(), "no peer id is available, or no peer can become leader");
   }
 
   private static Function<StoreInfo, OperatorBuilder> moveBuilder(
@@ -158,7 +159,8 @@ public final class ReplicaChecker {
           "learner cannot be promoted");
     }
     StoreSelector.Choice choice =
-        storeSelector(planning, region).selectToAdd(Locations.storesOf(planning.image(), region, 0));
+        storeSelector(planning, region)
+            .selectToAdd(Locations.storesOf(planning.image(), region, 0));
     StoreInfo target = choice.store();
     if (target == null) {
       return Proposal.blocked(choice.reason());
@@ -174,7 +176,8 @@ public final class ReplicaChecker {
   private static Proposal checkExtra(Planning planning, RegionInfo region) {
     int maxReplicas = planning.image().config().replication().maxReplicas();
     Peer spare = spareLearner(planning, region);
-    if (region.voters().size() <= maxReplicas && (spare == null || region.voters().size() < maxReplicas)) {
+    if (region.voters().size() <= maxReplicas
+        && (spare == null || region.voters().size() < maxReplicas)) {
       return Proposal.nothing("region has no extra peer");
     }
     Peer worst = spare == null ? worstPeer(planning.image(), region, true) : spare;

@@ -68,7 +68,10 @@ public final class RuleChecker {
     }
     for (Peer peer : region.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
-      if (store == null || !store.isUp() || RegionInfo.isLearner(peer) || !rule.matchesStore(store)) {
+      if (store == null
+          || !store.isUp()
+          || RegionInfo.isLearner(peer)
+          || !rule.matchesStore(store)) {
         return false;
       }
     }
@@ -200,7 +203,10 @@ public final class RuleChecker {
     Peer spare = spareOrphan(rule);
     if (spare != null) {
       return proposeOrBlock(
-          addWithRole(plan("replace-" + status + "-peer-with-orphan-peer"), rule.role(), spare.getStoreId())
+          addWithRole(
+                  plan("replace-" + status + "-peer-with-orphan-peer"),
+                  rule.role(),
+                  spare.getStoreId())
               .remove(old.getStoreId())
               .build(),
           "the orphan peer cannot replace the peer on store " + old.getStoreId());
@@ -209,7 +215,8 @@ public final class RuleChecker {
         store -> move("replace-rule-" + status + "-peer", rule, old.getStoreId(), store);
     StoreSelector.Choice choice =
         storeSelector(rule)
-            .selectToAdd(storesOf(ruleFit, old.getStoreId()), store -> move.apply(store).isFeasible());
+            .selectToAdd(
+                storesOf(ruleFit, old.getStoreId()), store -> move.apply(store).isFeasible());
     StoreInfo target = choice.store();
     return target == null
         ? Proposal.blocked(choice.reason())
@@ -234,15 +241,18 @@ public final class RuleChecker {
   private Proposal fixRole(PlacementRule rule, Peer peer) {
     long store = peer.getStoreId();
     if (RegionInfo.isLearner(peer)) {
-      return proposeOrBlock(plan("fix-peer-role").addVoter(store).build(), "learner cannot be promoted");
+      return proposeOrBlock(
+          plan("fix-peer-role").addVoter(store).build(), "learner cannot be promoted");
     }
     if (rule.role() == RuleRole.LEADER && store != region.leaderStoreId()) {
       return isHealthy(peer) && planning.mayLead(region, store)
-          ? proposeOrBlock(plan("fix-leader-role").leader(store).build(), "cannot transfer the leader")
+          ? proposeOrBlock(
+              plan("fix-leader-role").leader(store).build(), "cannot transfer the leader")
           : Proposal.nothing("store " + store + " cannot become leader now");
     }
     if (rule.role() == RuleRole.FOLLOWER && store == region.leaderStoreId()) {
-      return proposeOrBlock(plan("fix-follower-role").evictLeader().build(), "no other peer can become leader");
+      return proposeOrBlock(
+          plan("fix-follower-role").evictLeader().build(), "no other peer can become leader");
     }
     if (rule.role() == RuleRole.LEARNER) {
       return otherRulesHaveAllPeers(rule)
@@ -273,7 +283,8 @@ public final class RuleChecker {
         store -> move("move-to-better-location", rule, worst.id(), store);
     StoreInfo target =
         storeSelector(rule)
-            .selectToImprove(storesWithSameRole(rule, worst), worst, store -> move.apply(store).isFeasible())
+            .selectToImprove(
+                storesWithSameRole(rule, worst), worst, store -> move.apply(store).isFeasible())
             .store();
     return target == null
         ? Proposal.nothing("no better location is available now")
@@ -295,7 +306,8 @@ public final class RuleChecker {
       if (Locations.distinctScore(labels, stores, store) == minScore
           && StoreFilters.transientPeerSource(planning, store) == null
           && (fullest == null
-              || storeSelector(ruleFit.rule()).load(store) > storeSelector(ruleFit.rule()).load(fullest))) {
+              || storeSelector(ruleFit.rule()).load(store)
+                  > storeSelector(ruleFit.rule()).load(fullest))) {
         fullest = store;
       }
     }
@@ -309,7 +321,8 @@ public final class RuleChecker {
       boolean sameEngine = store.label("engine").equals(except.label("engine"));
       if (sameEngine
           && fit.ruleFits().stream()
-              .anyMatch(other -> other.rule().role() == rule.role() && other.rule().matchesStore(store))) {
+              .anyMatch(other ->
+                  other.rule().role() == rule.role() && other.rule().matchesStore(store))) {
         stores.add(store);
       }
     }

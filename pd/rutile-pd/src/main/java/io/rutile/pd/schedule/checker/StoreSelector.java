@@ -71,7 +71,8 @@ record StoreSelector(
 
   /** Selects a store that is better isolated from the others than {@code current} is. */
   Choice selectToImprove(List<StoreInfo> others, StoreInfo current, Predicate<StoreInfo> feasible) {
-    return withoutCorruptStores().selectBestIsolated(others, Locations.distinctScore(labels, others, current), feasible);
+    return withoutCorruptStores()
+        .selectBestIsolated(others, Locations.distinctScore(labels, others, current), feasible);
   }
 
   /** Excludes stores with corrupt files, which accept no snapshot in those files' ranges. */
@@ -91,7 +92,8 @@ record StoreSelector(
         && Locations.isIsolated(labels, isolationLevel, others, store);
   }
 
-  private Choice selectBestIsolated(List<StoreInfo> others, double minScore, Predicate<StoreInfo> feasible) {
+  private Choice selectBestIsolated(
+      List<StoreInfo> others, double minScore, Predicate<StoreInfo> feasible) {
     List<StoreInfo> best = new ArrayList<>();
     double bestScore = minScore;
     String reason = "no store without a replica of the region matches its placement rule";

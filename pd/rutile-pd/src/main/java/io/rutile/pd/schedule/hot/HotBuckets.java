@@ -21,7 +21,8 @@ import java.util.TreeMap;
 public final class HotBuckets {
   static final int MAX_DEGREE = 20;
 
-  private static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
+  private static final Comparator<ByteString> KEY_ORDER =
+      ByteString.unsignedLexicographicalComparator();
 
   /** The period assumed for a report that has none. */
   private static final long DEFAULT_PERIOD_MILLIS = 10_000;

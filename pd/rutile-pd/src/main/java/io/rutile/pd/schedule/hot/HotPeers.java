@@ -156,7 +156,10 @@ public final class HotPeers {
       Peer peer = region == null ? null : region.peerOnStore(store);
       if (region != null && peer != null) {
         Load read =
-            new Load(peerStat.getReadBytes(), peerStat.getReadKeys(), Load.readQueries(peerStat.getQueryStats()));
+            new Load(
+                peerStat.getReadBytes(),
+                peerStat.getReadKeys(),
+                Load.readQueries(peerStat.getQueryStats()));
         followMovedPeers(HotKind.READ, region);
         update(HotKind.READ, region, peer, read, seconds, nowNanos);
       }
@@ -215,7 +218,10 @@ public final class HotPeers {
     Entry entry =
         new Entry(new HotPeer(region.id(), peer.getStoreId(), false, false, 0, Load.NONE, 0, 0));
     table.byStore.computeIfAbsent(peer.getStoreId(), id -> new HashMap<>()).put(region.id(), entry);
-    table.storesByRegion.computeIfAbsent(region.id(), id -> new ArrayList<>(3)).add(peer.getStoreId());
+    table
+        .storesByRegion
+        .computeIfAbsent(region.id(), id -> new ArrayList<>(3))
+        .add(peer.getStoreId());
     return entry;
   }
 

@@ -211,8 +211,7 @@ public final class Operator {
     if (steps.getFirst() instanceof OperatorStep.Split split) {
       steps =
           List.of(
-              new OperatorStep.Split(
-                  split.startKey(), split.endKey(), split.policy(), List.of()));
+              new OperatorStep.Split(split.startKey(), split.endKey(), split.policy(), List.of()));
     }
   }
 }

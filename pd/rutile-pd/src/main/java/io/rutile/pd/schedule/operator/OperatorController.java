@@ -229,7 +229,8 @@ public final class OperatorController {
     }
   }
 
-  private void consumeStoreLimit(ClusterImage image, long storeId, boolean isAddPeer, Operator operator) {
+  private void consumeStoreLimit(
+      ClusterImage image, long storeId, boolean isAddPeer, Operator operator) {
     StoreInfo store = image.store(storeId);
     if (store != null) {
       limits.consume(store, isAddPeer, operator.sizeMib(), image);
@@ -246,7 +247,8 @@ public final class OperatorController {
     OperatorStep step = operator.advance(region, now);
     if (step != null) {
       String staleReason = staleReason(image, operator, step, region);
-      String reason = staleReason == null ? unsafeRemovalReason(image, region, operator) : staleReason;
+      String reason =
+          staleReason == null ? unsafeRemovalReason(image, region, operator) : staleReason;
       if (reason != null) {
         operator.end(OperatorStatus.CANCEL, reason, now);
       }
@@ -366,7 +368,8 @@ public final class OperatorController {
         end(id, OperatorStatus.CANCEL, "region no longer exists", now);
       }
     }
-    while (!records.isEmpty() && now - records.firstEntry().getValue().endNanos() > RECORD_RETENTION_NANOS) {
+    while (!records.isEmpty()
+        && now - records.firstEntry().getValue().endNanos() > RECORD_RETENTION_NANOS) {
       records.pollFirstEntry();
     }
   }

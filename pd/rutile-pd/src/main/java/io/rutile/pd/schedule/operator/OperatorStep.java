@@ -272,7 +272,8 @@ public sealed interface OperatorStep {
         Peer current = region.peer(peer.getId());
         changed +=
             current != null
-                    && (current.getRole() == PeerRole.IncomingVoter || current.getRole() == PeerRole.Voter)
+                    && (current.getRole() == PeerRole.IncomingVoter
+                        || current.getRole() == PeerRole.Voter)
                 ? 1
                 : 0;
       }

@@ -80,7 +80,8 @@ public final class StoreLimits {
 
   /** Whether the store can gain (or lose) a region of this size now. */
   boolean allows(StoreInfo store, boolean isAddPeer, long sizeMib, ClusterImage image) {
-    return refill(store, isAddPeer, image).tokens >= Math.min(1, cost(store, isAddPeer, sizeMib, image));
+    return refill(store, isAddPeer, image).tokens
+        >= Math.min(1, cost(store, isAddPeer, sizeMib, image));
   }
 
   void consume(StoreInfo store, boolean isAddPeer, long sizeMib, ClusterImage image) {
@@ -99,7 +100,8 @@ public final class StoreLimits {
     return sizeMib <= SMALL_REGION_MIB || (!isAddPeer && image.isDown(store)) ? SMALL_COST : 1;
   }
 
-  private static @Nullable StoreConstraints bandwidthConstraints(StoreInfo store, boolean isAddPeer) {
+  private static @Nullable StoreConstraints bandwidthConstraints(
+      StoreInfo store, boolean isAddPeer) {
     return store.settings().limit(isAddPeer) == null ? store.constraints() : null;
   }
 
@@ -107,7 +109,8 @@ public final class StoreLimits {
     double perSecond = perMinute(store, isAddPeer, image) / SECONDS_PER_MINUTE;
     // An extra second of capacity keeps the bandwidth in use even if the next move is planned
     // slightly late.
-    double capacity = bandwidthConstraints(store, isAddPeer) == null ? Math.max(1, perSecond) : 1 + perSecond;
+    double capacity =
+        bandwidthConstraints(store, isAddPeer) == null ? Math.max(1, perSecond) : 1 + perSecond;
     Bucket bucket = buckets.computeIfAbsent(new Key(store.id(), isAddPeer), _ -> new Bucket());
     double seconds = Math.max(0, image.nowNanos() - bucket.filledNanos) / NANOS_PER_SECOND;
     bucket.tokens = Math.min(capacity, bucket.tokens + seconds * perSecond);

@@ -261,7 +261,8 @@ public final class PlacementRules {
     // The section may have changed while the rules were off.
     if (rule != null && !(same && old.enablePlacementRules())) {
       change(
-          meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES), draft -> draft.put(rule.withReplicationConfig(old, updated)));
+          meta.exemptUpTo(MetaKv.MAX_DOCUMENT_BYTES),
+          draft -> draft.put(rule.withReplicationConfig(old, updated)));
     }
   }
 

@@ -98,7 +98,8 @@ public final class RegionLabeler {
         if (unexpired.isEmpty()) {
           change(meta.exempt(), List.of(), List.of(rule.id()));
         } else if (unexpired.size() < rule.labels().size()) {
-          putSystemRules(List.of(new RegionLabelRule(rule.id(), rule.index(), unexpired, rule.ranges())));
+          putSystemRules(
+              List.of(new RegionLabelRule(rule.id(), rule.index(), unexpired, rule.ranges())));
         }
       }
     } finally {

@@ -86,7 +86,9 @@ public final class RuleJson {
     for (Map<String, ?> element : objects(json, "label_constraints")) {
       constraints.add(
           new LabelConstraint(
-              text(element, "key"), LabelConstraint.Op.of(text(element, "op")), texts(element, "values")));
+              text(element, "key"),
+              LabelConstraint.Op.of(text(element, "op")),
+              texts(element, "values")));
     }
     return constraints;
   }
@@ -183,7 +185,8 @@ public final class RuleJson {
       long expires = startMillis + ReadableDuration.parse(ttl).toMillis();
       return new RegionLabelRule.Label(key, value, ttl, started, expires);
     } catch (DateTimeException | IllegalArgumentException e) {
-      throw PlacementException.invalidLabelRule("ttl " + ttl + " is not a duration: " + e.getMessage());
+      throw PlacementException.invalidLabelRule(
+          "ttl " + ttl + " is not a duration: " + e.getMessage());
     }
   }
 

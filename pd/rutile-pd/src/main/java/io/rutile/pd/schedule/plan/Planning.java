@@ -119,11 +119,13 @@ public record Planning(
    */
   public OperatorBuilder plan(String description, OperatorKind kind, RegionInfo region) {
     boolean joint = schedule().enableJointConsensus();
-    return new OperatorBuilder(description, kind, region, ids, joint, new StoreChecks(this, region));
+    return new OperatorBuilder(
+        description, kind, region, ids, joint, new StoreChecks(this, region));
   }
 
   /** The constraints that the stores' states impose on one region's operator. */
-  private record StoreChecks(Planning planning, RegionInfo region) implements OperatorBuilder.Stores {
+  private record StoreChecks(Planning planning, RegionInfo region)
+      implements OperatorBuilder.Stores {
     @Override
     public boolean mayLead(long store) {
       return planning.mayLead(region, store);

@@ -80,7 +80,8 @@ final class Balance {
     if (ratio == 0) {
       int maxRegionCount = 0;
       for (StoreInfo store : image.liveStores()) {
-        maxRegionCount = Math.max(maxRegionCount, image.regions().onStore(store.id()).regionCount());
+        maxRegionCount =
+            Math.max(maxRegionCount, image.regions().onStore(store.id()).regionCount());
       }
       ratio = Math.max(MIN_TOLERANCE, maxRegionCount * ADJUST_RATIO);
     }
@@ -141,8 +142,10 @@ final class Balance {
     }
     StoreInfo source = from.store;
     StoreInfo target = to.store;
-    long sourceInfluence = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
-    long targetInfluence = Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
+    long sourceInfluence =
+        Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
+    long targetInfluence =
+        Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
     double sourceFree = from.freeBytes;
     double targetFree = to.freeBytes;
     if (sourceFree != targetFree) {
@@ -152,8 +155,10 @@ final class Balance {
       sourceFree += diskBytes(from, tolerance + Math.max(0, -recent.gainedMib(source.id())));
       targetFree -= diskBytes(from, tolerance + Math.max(0, recent.gainedMib(target.id())));
     }
-    return StoreScores.regionScore(source, from.regions, config, -sourceInfluence - tolerance, sourceFree)
-        > StoreScores.regionScore(target, to.regions, config, targetInfluence + tolerance, targetFree);
+    return StoreScores.regionScore(
+            source, from.regions, config, -sourceInfluence - tolerance, sourceFree)
+        > StoreScores.regionScore(
+            target, to.regions, config, targetInfluence + tolerance, targetFree);
   }
 
   /** The disk space that regions of this size take, at the store's compression ratio. */

@@ -272,7 +272,12 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     Dimension second = dimensions(loadKind).get(1 - dimension);
     Search search =
         new Search(
-            loadKind, first, second, loads, storesByLoad, baselines(planning, loadKind, loads, second));
+            loadKind,
+            first,
+            second,
+            loads,
+            storesByLoad,
+            baselines(planning, loadKind, loads, second));
     long now = planning.image().nowNanos();
     double margin = planning.operators().isIdleFor(SETTLED_NANOS, now) ? SETTLED_MARGIN : 0;
     for (long source : sources) {

@@ -95,7 +95,8 @@ public final class BalanceRegionScheduler implements Scheduler {
     long tolerance = Balance.sizeTolerance(planning);
     failedNanos
         .values()
-        .removeIf(failedAt -> image.nowNanos() - failedAt >= stores.size() * BACKOFF_NANOS_PER_STORE);
+        .removeIf(
+            failedAt -> image.nowNanos() - failedAt >= stores.size() * BACKOFF_NANOS_PER_STORE);
     for (ScoredStore source : stores.reversed()) {
       if (StoreFilters.peerSource(planning, source.store()) != null) {
         continue;
@@ -121,7 +122,12 @@ public final class BalanceRegionScheduler implements Scheduler {
             region == null
                 ? null
                 : move(
-                    planning, influence, targets.subList(0, targetCount), source, region, tolerance);
+                    planning,
+                    influence,
+                    targets.subList(0, targetCount),
+                    source,
+                    region,
+                    tolerance);
         if (operator != null) {
           failedNanos.remove(source.store().id());
           return Proposal.of(operator);

@@ -77,7 +77,8 @@ final class LeaderEviction {
               .mayLead(Safeguard.of(planning, region)::allowsLeader)
               .evictLeader()
               .build();
-      if (operator != null && operators.stream().noneMatch(other -> other.regionId() == region.id())) {
+      if (operator != null
+          && operators.stream().noneMatch(other -> other.regionId() == region.id())) {
         operators.add(operator);
       }
     }

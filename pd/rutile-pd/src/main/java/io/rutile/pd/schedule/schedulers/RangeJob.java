@@ -132,6 +132,7 @@ record RangeJob(
 
   RangeJob withEnded(String endStatus, Instant now) {
     Instant start = started == null ? now : started;
-    return new RangeJob(id, rule, engine, timeoutNanos, ranges, alias, endStatus, created, start, now);
+    return new RangeJob(
+        id, rule, engine, timeoutNanos, ranges, alias, endStatus, created, start, now);
   }
 }
