@@ -13,7 +13,7 @@ public final class MixedCluster {
   private static final ReleaseVersion FIRST_UNCHECKED_VERSION = new ReleaseVersion(10, 0, 0);
 
   /** The versions for which {@link #isKnown} holds, for error messages. */
-  public static final String KNOWN_VERSIONS = OLDEST + " to 9.x";
+  public static final String KNOWN_VERSIONS = MIN_TIKV_VERSION + " to 9.x";
 
   private MixedCluster() {}
 
@@ -31,7 +31,7 @@ public final class MixedCluster {
     if (joining.program() == StoreProgram.FIRST_RUTILE) {
       return Optional.of(joining + ", must be upgraded before it can share regions with TiKV");
     }
-    return isSupported(existing.version())
+    return isKnown(existing.version())
         ? Optional.empty()
         : Optional.of(existing + ": mixed clusters are supported only with TiKV " + KNOWN_VERSIONS);
   }

@@ -125,11 +125,11 @@ public final class ConfigRoutes {
 
   /** Sets the version that PD and the Rutile stores report. */
   private static HttpResponse changeClusterVersion(LeaderSession session, HttpRequest request) {
-    String wanted = Body.text(Body.object(request), VERSION);
-    ReleaseVersion version = ReleaseVersion.parse(wanted);
-    if (version == null || !MixedCluster.isKnown(wanted)) {
+    String requested = Body.text(Body.object(request), VERSION);
+    ReleaseVersion version = ReleaseVersion.parse(requested);
+    if (version == null || !MixedCluster.isKnown(requested)) {
       throw new HttpException(
-          400, "invalid cluster version " + wanted + "; it must be " + MixedCluster.KNOWN_VERSIONS);
+          400, "invalid cluster version " + requested + "; it must be " + MixedCluster.KNOWN_VERSIONS);
     }
     session.cluster().stores().setReportedVersion(version);
     return HttpResponse.json("The cluster version is updated.");

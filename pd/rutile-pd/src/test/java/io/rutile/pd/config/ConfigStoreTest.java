@@ -35,7 +35,7 @@ class ConfigStoreTest {
     assertThat(effective.schedule().regionScheduleLimit()).isZero();
     assertThat(effective.schedule().enableLocationReplacement()).isFalse();
     assertThat(config.current().schedule().regionScheduleLimit()).isEqualTo(5);
-    assertThat(open().inForce()).as("the next leader's config").isEqualTo(effective);
+    assertThat(open().effective()).as("the next leader's config").isEqualTo(effective);
     assertThatThrownBy(() -> config.change(Map.of("region-schedule-limit", 9)))
         .hasMessage("need to clean up TTL first for " + LIMIT);
 

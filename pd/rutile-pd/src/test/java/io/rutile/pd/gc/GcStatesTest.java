@@ -129,7 +129,7 @@ class GcStatesTest {
     gc.advanceTxnSafePoint(own, 3000);
 
     assertThat(gc.updateService(ALL, "native_br", 3600, 2000).minSafePoint()).isEqualTo(3000);
-    assertThat(gc.advanceTxnSafePoint(ALL, 4000).now())
+    assertThat(gc.advanceTxnSafePoint(ALL, 4000).newSafePoint())
         .as("the rejected backup does not block GC")
         .isEqualTo(4000);
 

@@ -77,7 +77,7 @@ final class RunningCluster {
   Optional<String> versionWarning() {
     return stores
         .valueStream()
-        .flatMap(row -> Stream.ofNullable(ReleaseVersion.parse(metaOf(row).getVersion())))
+        .flatMap(row -> Stream.ofNullable(ReleaseVersion.parse(toStoreMeta(row).getVersion())))
         .min(Comparator.naturalOrder())
         .filter(oldest -> oldest.major() < ReleaseVersion.CURRENT.major())
         .map(oldest ->
