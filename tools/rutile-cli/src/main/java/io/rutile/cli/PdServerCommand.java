@@ -169,7 +169,10 @@ final class PdServerCommand implements Callable<Integer> {
   private @Nullable String logFile;
 
   /** Deployment tools pass {@code services api} here for a cluster with microservices. */
-  @Parameters(hidden = true)
+  @Parameters(
+      hidden = true,
+      paramLabel = "services",
+      description = "Rejected: PD microservices are not supported")
   private List<String> positionalArguments = List.of();
 
   @Spec CommandSpec spec;
