@@ -42,6 +42,7 @@ public final class EvalContext {
   private final long sqlMode;
   private final Zone zone;
   private InstantSource clock = InstantSource.system();
+  private Runnable checkpoint = () -> {};
   private final int divPrecisionIncrement;
   private final int maxWarnings;
   private final List<Warning> warnings = new ArrayList<>();
@@ -100,6 +101,15 @@ public final class EvalContext {
   public EvalContext withClock(InstantSource other) {
     clock = other;
     return this;
+  }
+
+  public void setCheckpoint(Runnable checkpoint) {
+    this.checkpoint = checkpoint;
+  }
+
+  /** Lets the request be suspended, or ends it by throwing. A batch can take long to evaluate. */
+  public void checkpoint() {
+    checkpoint.run();
   }
 
   public int divPrecisionIncrement() {

@@ -54,7 +54,7 @@ public final class Query {
     }
   }
 
-  /** Called between batches. Throws to abort the request. */
+  /** Called between batches and function calls. May suspend the request, or throw to end it. */
   @FunctionalInterface
   public interface Checkpoint {
     void pass();
@@ -176,6 +176,7 @@ public final class Query {
    * Runs the query to its end or to the end of the page. Evaluation errors go into the response.
    */
   public Result run(Checkpoint checkpoint) {
+    context.setCheckpoint(checkpoint::pass);
     try {
       return buildResponse(checkpoint);
     } catch (EvalException e) {

@@ -115,6 +115,7 @@ public abstract sealed class Expression {
         values[i] = arguments[i].evaluate(context, input, rows);
         reserveScratch(values[i]);
       }
+      context.checkpoint();
       result.clear();
       function.evaluate(context, values, rows, result);
       return result;

@@ -18,6 +18,8 @@ import java.util.List;
  */
 public record Signature(
     EvalType result, List<EvalType> arguments, int repeated, int minimum, Factory factory) {
+  /** The argument bytes that a row function processes between checkpoints, on average. */
+  private static final long CHECKPOINT_BYTES = 32 << 10;
 
   /** Prepares a call. Throws {@link PlanException} if it is invalid. */
   @FunctionalInterface
@@ -54,7 +56,12 @@ public record Signature(
   /** Wraps a row function to return NULL if any argument is NULL. For use in factories. */
   public static Function strict(RowFunction function) {
     return (context, arguments, rows, result) -> {
-      for (int row = 0; row < rows; row++) {
+      int rowsPerCheckpoint = rowsPerCheckpoint(arguments, rows);
+      for (int row = 0, checked = 0; row < rows; row++) {
+        if (row - checked == rowsPerCheckpoint) {
+          checked = row;
+          context.checkpoint();
+        }
         if (anyNull(arguments, row)) {
           result.appendNull();
         } else {
@@ -62,6 +69,14 @@ public record Signature(
         }
       }
     };
+  }
+
+  private static int rowsPerCheckpoint(Column[] arguments, int rows) {
+    long bytes = 1;
+    for (Column argument : arguments) {
+      bytes += argument.valueBytes();
+    }
+    return Math.clamp(rows * CHECKPOINT_BYTES / bytes, 1, Integer.MAX_VALUE);
   }
 
   /** Throws {@link PlanException} if a call has the wrong number or types of arguments. */

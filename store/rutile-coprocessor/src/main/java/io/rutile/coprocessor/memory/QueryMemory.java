@@ -26,8 +26,8 @@ public final class QueryMemory {
   private static final ScopedValue<QueryMemory> CURRENT = ScopedValue.newInstance();
 
   /**
-   * A batch and a page may each use this fraction of the quota, so that all query threads and their
-   * responses together stay within it.
+   * A batch and a page may each use this fraction of the quota, so that the running queries and
+   * their responses together stay within it.
    */
   private static final int BATCH_SHARE = 8;
 

@@ -35,7 +35,7 @@ import java.util.function.Function;
 
 /**
  * Serves what TiDB pushes down: queries over the rows of one region, statistics and checksums. Any
- * thread may call; all but {@linkplain Plan short queries} run on the query pool.
+ * thread may call; all but {@linkplain Plan short queries} run on the read pool.
  */
 public final class Coprocessor {
   private static final int DAG = 103;
@@ -78,7 +78,7 @@ public final class Coprocessor {
 
   /** Loads the functions ahead of the first query, which would otherwise wait half a second. */
   public void loadFunctions() {
-    storage.queryPool().offer(Priority.LOW, Execution::loadFunctions);
+    storage.readPool().offer(Priority.LOW, Execution::loadFunctions);
   }
 
   /**
@@ -118,8 +118,8 @@ public final class Coprocessor {
     List<KeyRange> ranges = Lists.map(request.getRangesList(), TableRanges::fromProto);
     long startTs = request.getStartTs() == 0 ? fallbackTs : request.getStartTs();
     return storage.query(
-        new RegionRead(
-            request, startTs, ranges, work.apply(ranges), extraRegions, clock, settings));
+        new RegionRead(request, startTs, ranges, work.apply(ranges), extraRegions),
+        settings.maxDuration());
   }
 
   private Work query(Plan plan, Request request, List<KeyRange> ranges) {

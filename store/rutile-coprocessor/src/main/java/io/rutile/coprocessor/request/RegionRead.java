@@ -1,12 +1,10 @@
 package io.rutile.coprocessor.request;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.collect.Lists;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.PlanException;
-import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
@@ -28,7 +26,6 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.storage.ExtraRegions;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,17 +43,9 @@ final class RegionRead implements ReadCommand<Response> {
   private final ReadSpec spec;
   private final Work work;
   private final ExtraRegions extraRegions;
-  private final Clock clock;
-  private final long deadlineNanos;
 
   RegionRead(
-      Request request,
-      long startTs,
-      List<KeyRange> ranges,
-      Work work,
-      ExtraRegions extraRegions,
-      Clock clock,
-      Coprocessor.Settings settings) {
+      Request request, long startTs, List<KeyRange> ranges, Work work, ExtraRegions extraRegions) {
     this.request = request;
     this.context = request.getContext();
     this.startTs = startTs;
@@ -64,13 +53,6 @@ final class RegionRead implements ReadCommand<Response> {
     this.spec = ReadSpec.of(startTs, context, false);
     this.work = work;
     this.extraRegions = extraRegions;
-    this.clock = clock;
-    long timeoutMillis = context.getMaxExecutionDurationMs();
-    this.deadlineNanos =
-        clock.monotonicNanos()
-            + (timeoutMillis > 0
-                ? TimeUnit.MILLISECONDS.toNanos(timeoutMillis)
-                : settings.maxDuration().toNanos());
   }
 
   private static KeyRange encode(KeyRange range) {
@@ -123,11 +105,9 @@ final class RegionRead implements ReadCommand<Response> {
           .setLatestBucketsVersion(bucketsVersion)
           .build();
     }
-    Checkpoint checkpoint = new QueryPace(clock, deadlineNanos);
     Response.Builder response;
     try {
-      response =
-          QueryMemory.run(env.memory(), env.memory().limitBytes(), () -> attempt(env, checkpoint));
+      response = QueryMemory.run(env.memory(), env.memory().limitBytes(), () -> attempt(env));
     } catch (PlanException | CorruptionException e) {
       response = Response.newBuilder().setOtherError(String.valueOf(e.getMessage()));
     }
@@ -150,9 +130,9 @@ final class RegionRead implements ReadCommand<Response> {
         && (request.getPagingSizeBytes() == 0 || request.getPagingSize() != 0);
   }
 
-  private Response.Builder attempt(ReadEnv env, Checkpoint checkpoint) {
+  private Response.Builder attempt(ReadEnv env) {
     try (SnapshotRows rows = new SnapshotRows(env, context, spec, extraRegions)) {
-      return work.reading().run(rows, checkpoint);
+      return work.reading().run(rows, env::checkpoint);
     }
   }
 

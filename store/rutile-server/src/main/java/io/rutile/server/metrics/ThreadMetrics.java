@@ -35,7 +35,6 @@ public final class ThreadMetrics implements Readings {
           Map.entry("log-writer", "store_writer_0"),
           Map.entry("scheduler-", "sched_worker_"),
           Map.entry("read-", "unified_read_po_"),
-          Map.entry("query-", "cop_normal_"),
           Map.entry("snap-install-", "region_worker_"),
           Map.entry("gc-task-", "gc_worker_task_"),
           Map.entry("backup-", "bkwkr_"));

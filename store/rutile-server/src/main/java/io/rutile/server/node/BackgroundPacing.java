@@ -6,6 +6,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.groups.BackgroundQuota;
+import io.rutile.txn.pool.TaskPool;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Set;
@@ -31,6 +32,7 @@ final class BackgroundPacing {
   private final KvEngine engine;
   private final GrpcRaftTransport transport;
   private final BackgroundQuota quota;
+  private final TaskPool reads;
   private final BackgroundBudget budget = new BackgroundBudget();
   private final MoveBudget moves = new MoveBudget();
   private final SnapshotPace snapshots;
@@ -47,6 +49,7 @@ final class BackgroundPacing {
     this.engine = engine;
     this.transport = layers.transport();
     this.quota = layers.storage().resourceGroups().quota();
+    this.reads = layers.storage().readPool();
     this.snapshots = layers.store().snapshotPace();
     this.snapshotGauge =
         context
@@ -88,7 +91,9 @@ final class BackgroundPacing {
             rate,
             () -> engine.basicStatistics().pendingCompactionBytes(),
             config.flowControl().softPendingBytes()));
-    quota.pace(BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors());
+    double cores = BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors();
+    quota.pace(cores);
+    reads.pace(cores);
   }
 
   static long compactionRate(long budget, LongSupplier pendingBytes, long softPendingBytes) {

@@ -15,6 +15,12 @@ public interface ReadEnv {
   /** The memory account that is charged for each row of the response. */
   RequestMemory memory();
 
+  /**
+   * Lets the read be suspended, or ends it by throwing. The snapshot does so as it is read; other
+   * work must call this about once per millisecond.
+   */
+  default void checkpoint() {}
+
   /** The read's statistics and any known timings. Called once, at the end of the read. */
   ExecDetailsV2 execDetails();
 

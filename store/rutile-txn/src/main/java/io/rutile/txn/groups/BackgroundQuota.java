@@ -13,6 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Limits the CPU time of background work with a token bucket. Time is charged after it is used, and
@@ -21,8 +22,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Two limits apply. TiKV's limit covers the background jobs of resource groups: it falls to one
  * core while the store uses 60 to 70% of the machine, and recovers by a tenth at a time. The
- * {@linkplain #pace pacing limit} is set while foreground requests are slow, and also covers long
- * reads, GC and backups.
+ * {@linkplain #pace pacing limit} is set while foreground requests are slow, and also covers GC and
+ * backups.
  *
  * <p>Elapsed time is charged, so a step also pays for disk waits. Thread-safe.
  */
@@ -229,12 +230,19 @@ public final class BackgroundQuota {
 
   /** Wraps a task so that its running time is charged. */
   public Runnable metered(Runnable task) {
+    return metered(task, () -> 0);
+  }
+
+  /**
+   * @param suspendedNanos the time for which the task was suspended, which is not charged
+   */
+  public Runnable metered(Runnable task, LongSupplier suspendedNanos) {
     return () -> {
       long began = clock.monotonicNanos();
       try {
         task.run();
       } finally {
-        charge(clock.monotonicNanos() - began);
+        charge(clock.monotonicNanos() - began - suspendedNanos.getAsLong());
       }
     };
   }

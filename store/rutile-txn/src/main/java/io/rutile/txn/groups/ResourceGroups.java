@@ -7,6 +7,8 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.ResourceControlContext;
 import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.Share;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +20,9 @@ import java.util.Set;
  * overrides it, as TiDB does to cool down a runaway query. Among requests of medium priority, and
  * while no groups are known, {@code Context.priority} decides.
  *
+ * <p>Groups of equal priority share the read pool in proportion to their RU rates, within a factor
+ * of {@value #WEIGHT_RANGE}. A group without a limit counts like the largest one with a limit.
+ *
  * <p>A request is background work if its group, or else the default group, lists the last part of
  * {@code Context.request_source} among its background job types. Thread-safe.
  */
@@ -26,6 +31,10 @@ public final class ResourceGroups {
   private static final int MEDIUM_FROM = 6;
   private static final int HIGH_FROM = 11;
   private static final int MEDIUM = 8;
+  private static final int WEIGHT_RANGE = 8;
+
+  /** The RU rate by which TiDB and PD mean "no limit". */
+  private static final long UNLIMITED_RATE = Integer.MAX_VALUE;
 
   /**
    * The scheduling settings of a group.
@@ -33,15 +42,15 @@ public final class ResourceGroups {
    * @param rank the group's priority, from 1 (lowest) to 16
    * @param jobs the group's background job types
    */
-  private record Group(long rank, Set<String> jobs) {
-    static final Group NONE = new Group(MEDIUM, Set.of());
+  private record Group(long rank, Set<String> jobs, Share share) {
+    static final Group NONE = new Group(MEDIUM, Set.of(), Share.DEFAULT);
   }
 
   /**
    * All groups by name.
    *
    * @param other the fallback for unknown names
-   * @param differ whether any group has a priority other than medium, or has background jobs
+   * @param differ whether there are several groups, or one with a priority or background jobs
    */
   private record Groups(Map<String, Group> byName, Group other, boolean differ) {
     static final Groups NONE = new Groups(Map.of(), Group.NONE, false);
@@ -72,20 +81,39 @@ public final class ResourceGroups {
       }
     }
     Map<String, Group> byName = new HashMap<>();
-    boolean differ = false;
+    boolean differ = all.size() > 1;
+    Map<Priority, Long> maxRates = new EnumMap<>(Priority.class);
     for (ResourceGroup group : all) {
-      long rank = group.getPriority() == 0 ? MEDIUM : Integer.toUnsignedLong(group.getPriority());
+      maxRates.merge(ranked(rankOf(group), Priority.NORMAL), rateOf(group), Math::max);
+    }
+    for (ResourceGroup group : all) {
+      String name = group.getName().toLowerCase(Locale.ROOT);
+      long rank = rankOf(group);
+      double rate = rateOf(group);
+      double weight =
+          rate == 0 ? 1 : rate / maxRates.getOrDefault(ranked(rank, Priority.NORMAL), 1L);
       Group known =
           new Group(
               rank,
               group.hasBackgroundSettings()
                   ? Set.copyOf(group.getBackgroundSettings().getJobTypesList())
-                  : jobs);
-      byName.put(group.getName().toLowerCase(Locale.ROOT), known);
+                  : jobs,
+              new Share(name, Math.max(weight, 1.0 / WEIGHT_RANGE)));
+      byName.put(name, known);
       differ |= rank < MEDIUM_FROM || rank >= HIGH_FROM || !known.jobs.isEmpty();
     }
     groups = new Groups(byName, byName.getOrDefault(DEFAULT, Group.NONE), differ);
     quota.setLimit(limitPercent);
+  }
+
+  private static long rankOf(ResourceGroup group) {
+    return group.getPriority() == 0 ? MEDIUM : Integer.toUnsignedLong(group.getPriority());
+  }
+
+  /** The group's limit in RU per second; 0 for none. */
+  private static long rateOf(ResourceGroup group) {
+    long rate = group.getRUSettings().getRU().getSettings().getFillRate();
+    return rate < 0 || rate >= UNLIMITED_RATE ? 0 : rate;
   }
 
   /**
@@ -119,7 +147,9 @@ public final class ResourceGroups {
     }
     Group group = known.of(control.getResourceGroupName());
     return new TaskPriority(
-        ranked(rank == 0 ? group.rank : rank, requested), isBackground(group, context));
+        ranked(rank == 0 ? group.rank : rank, requested),
+        isBackground(group, context),
+        group.share);
   }
 
   private static Priority ranked(long rank, Priority requested) {

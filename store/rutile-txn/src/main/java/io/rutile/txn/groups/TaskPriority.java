@@ -1,14 +1,21 @@
 package io.rutile.txn.groups;
 
 import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.Share;
 
 /**
  * How a request's tasks are scheduled.
  *
  * @param queue the pool's queue in which they wait
  * @param background whether they are charged to the {@link BackgroundQuota}
+ * @param share their resource group's claim on the read pool
  */
-public record TaskPriority(Priority queue, boolean background) {
+public record TaskPriority(Priority queue, boolean background, Share share) {
   /** For system commands, which finish the work of other requests. */
   public static final TaskPriority SYSTEM = new TaskPriority(Priority.HIGH, false);
+
+  /** For a request of the default group. */
+  public TaskPriority(Priority queue, boolean background) {
+    this(queue, background, Share.DEFAULT);
+  }
 }

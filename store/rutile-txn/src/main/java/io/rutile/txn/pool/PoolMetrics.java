@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Exports the pools' pending and handled task counts, with TiKV's metric names. */
-public record PoolMetrics(TaskPool reads, TaskPool queries, TaskPool writes, List<TaskPool> garbage)
+public record PoolMetrics(TaskPool reads, TaskPool writes, List<TaskPool> garbage)
     implements Readings {
   private static final String PRIORITY = "priority";
   private static final String NAME = "name";
@@ -18,7 +18,7 @@ public record PoolMetrics(TaskPool reads, TaskPool queries, TaskPool writes, Lis
         "tikv_unified_read_pool_running_tasks",
         Map.of(NAME, unified, PRIORITY, "unknown"),
         reads.queued());
-    Map.of(unified, reads, "cop-normal", queries, "sched-worker-pool", writes)
+    Map.of(unified, reads, "sched-worker-pool", writes)
         .forEach((name, pool) -> {
           sink.put(
               "tikv_futurepool_pending_task_total",

@@ -15,6 +15,35 @@ public interface TaskPool extends AutoCloseable {
    */
   void resume(Priority priority, Runnable task);
 
+  /** Submits a read. Only the read pool uses more of {@code spec} than its priority. */
+  default boolean offer(TaskSpec spec, Runnable task) {
+    return offer(spec.priority(), task);
+  }
+
+  /** Submits the continuation of an accepted read. */
+  default void resume(TaskSpec spec, Runnable task) {
+    resume(spec.priority(), task);
+  }
+
+  /**
+   * Lets the pool suspend the calling task in favor of others. The task must hold no lock.
+   *
+   * @param heldBytes the memory that the task holds
+   * @return false if the task must release what it holds, end, and be submitted again as {@link
+   *     TaskSpec#restarted}
+   */
+  default boolean checkpoint(long nowNanos, long heldBytes) {
+    return true;
+  }
+
+  /** How long the calling task has been suspended in total. */
+  default long suspendedNanos() {
+    return 0;
+  }
+
+  /** Limits long tasks to about this many cores, if the pool can suspend them; 0 for no limit. */
+  default void pace(double cores) {}
+
   /** Estimates from recent tasks how long a new one would wait. */
   long estimatedWaitNanos();
 
@@ -31,7 +60,7 @@ public interface TaskPool extends AutoCloseable {
     return 0;
   }
 
-  /** Tasks that wait for a thread. */
+  /** The number of tasks that are waiting to run. */
   int queued();
 
   /** Whether the pool is closed or closing, in which case long tasks should stop. */

@@ -14,12 +14,13 @@ final class TaskTimes {
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 20);
   private static final Map<String, String> NAMES =
-      Map.of("read", "unified-read-pool", "query", "cop-normal", "scheduler", "sched-worker-pool");
+      Map.of("read", "unified-read-pool", "scheduler", "sched-worker-pool");
 
   private final Histogram waits;
   private final Histogram executions;
   private final String name;
   private final Histogram.Child runs;
+  private final Histogram.Child slices;
 
   TaskTimes(MetricRegistry registry, String pool) {
     name = NAMES.getOrDefault(pool, pool);
@@ -37,9 +38,8 @@ final class TaskTimes {
             Histogram.exponentialBuckets(0.00001, 2.0, 22),
             "name",
             "priority");
-    runs = times(registry, "tikv_yatp_task_poll_duration").labels(name, "0");
-    // A task runs in one poll, so its poll and execution times are equal.
-    times(registry, "tikv_yatp_task_exec_duration").share(runs, name, "0");
+    runs = times(registry, "tikv_yatp_task_exec_duration").labels(name, "0");
+    slices = times(registry, "tikv_yatp_task_poll_duration").labels(name, "0");
   }
 
   private static Histogram times(MetricRegistry registry, String metric) {
@@ -62,7 +62,8 @@ final class TaskTimes {
     };
   }
 
-  void ran(long nanos) {
-    runs.observeNanos(nanos, TIMED);
+  void ran(long totalNanos, long lastSliceNanos) {
+    runs.observeNanos(totalNanos, TIMED);
+    slices.observeNanos(lastSliceNanos, TIMED);
   }
 }

@@ -36,7 +36,7 @@ public final class WorkerPool implements TaskPool {
    * Tasks, including reads, end quickly once the pool is closed. This limit keeps a stuck task from
    * blocking the shutdown.
    */
-  private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+  static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
   /** Weight of the newest task in the moving average of run times is 1/2^4. */
   private static final int AVERAGE_SHIFT = 4;
@@ -210,7 +210,7 @@ public final class WorkerPool implements TaskPool {
       long average = averageTaskNanos;
       averageTaskNanos = average + ((spent - average) >> AVERAGE_SHIFT);
       if ((polls & TaskTimes.TIMED - 1) == 1) {
-        times.ran(spent);
+        times.ran(spent, spent);
       }
     }
   }
@@ -250,7 +250,7 @@ public final class WorkerPool implements TaskPool {
     return queue;
   }
 
-  private static void run(Runnable task) {
+  static void run(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
@@ -273,9 +273,15 @@ public final class WorkerPool implements TaskPool {
       ending = List.copyOf(workers);
     }
     available.release(ending.size() + queued.get());
+    join(ending, clock, closeNanosMax);
+    drain();
+  }
+
+  /** Waits for threads to exit, for at most {@code timeoutNanos} in all. */
+  static void join(List<? extends Thread> threads, Clock clock, long timeoutNanos) {
     boolean interrupted = false;
-    long deadline = clock.monotonicNanos() + closeNanosMax;
-    for (Thread worker : ending) {
+    long deadline = clock.monotonicNanos() + timeoutNanos;
+    for (Thread worker : threads) {
       long rest = deadline - clock.monotonicNanos();
       while (worker.isAlive() && rest > 0) {
         try {
@@ -291,7 +297,6 @@ public final class WorkerPool implements TaskPool {
             .log("thread did not stop in time, abandoning it");
       }
     }
-    drain();
     if (interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -5,9 +5,11 @@ import io.rutile.engine.api.Cf;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
+import io.rutile.txn.pool.TaskSpec;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,15 +28,19 @@ public interface Read<R> {
     return false;
   }
 
-  /**
-   * Waits until there is memory for the response. Runs first on the pool, and may block there. An
-   * inline read skips it.
-   */
-  default void awaitRoom() {}
+  /** Identifies the reads whose running time the pool adds up. */
+  default long statement() {
+    return TaskSpec.NO_STATEMENT;
+  }
+
+  /** The timeout if the client sets none; null for no limit. */
+  default @Nullable Duration defaultTimeout() {
+    return null;
+  }
 
   /**
    * Runs just before the snapshot is taken; may reject the request by throwing. A read that was
-   * abandoned inline restarts from here.
+   * abandoned restarts from here.
    */
   void beforeSnapshot();
 

@@ -9,10 +9,12 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.groups.TaskPriority;
+import io.rutile.txn.pool.TaskSpec;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.request.RequestContext;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -26,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * wait for the snapshot (a read index, a lagging follower), it frees the thread and resumes on the
  * pool.
  *
- * <p>A read restarts at most twice: on the pool if it is abandoned inline, and as background work
- * if it turns out to be long while background work is paced.
+ * <p>A read restarts from its checks, with a new snapshot, if it is abandoned inline or if the pool
+ * has no room to suspend it.
  *
  * <p>Threads: any thread may start reads. A response completes on the thread that ran or refused
  * the read.
@@ -37,14 +39,18 @@ public final class ReadExecutor {
 
   private final RaftKv raftKv;
   private final Dispatcher dispatcher;
+  private final TaskSpec.Kind kind;
   private final MemoryQuota memory;
 
   /**
+   * @param kind how long its reads are expected to run
    * @param memory limits the total size of responses
    */
-  public ReadExecutor(RaftKv raftKv, Dispatcher dispatcher, MemoryQuota memory) {
+  public ReadExecutor(
+      RaftKv raftKv, Dispatcher dispatcher, TaskSpec.Kind kind, MemoryQuota memory) {
     this.raftKv = raftKv;
     this.dispatcher = dispatcher;
+    this.kind = kind;
     this.memory = memory;
   }
 
@@ -94,21 +100,35 @@ public final class ReadExecutor {
     Context context = reads.getFirst().context();
     ReadGroup<R> group = new ReadGroup<>(raftKv, reads, sink);
     RegionErrorException busy = refusal(context);
-    if (busy == null) {
-      admit(group, dispatcher.accept(context, priorityOf(context)), group.isShort());
-    } else {
+    if (busy != null) {
       group.failAll(busy);
+      return;
     }
+    TaskPriority priority = priorityOf(context);
+    Duration timeout = group.first().defaultTimeout();
+    RequestContext request =
+        timeout == null
+            ? dispatcher.accept(context, priority)
+            : dispatcher.accept(context, priority, timeout);
+    TaskSpec spec =
+        new TaskSpec(
+            priority.queue(),
+            priority.share(),
+            kind,
+            group.first().statement(),
+            () -> dispatcher.cancellation(request) != null);
+    admit(group, request, spec, group.isShort());
   }
 
   public TaskPriority priorityOf(Context context) {
     return dispatcher.priorityOf(context);
   }
 
-  private void admit(ReadGroup<?> group, RequestContext request, boolean isShort) {
+  private void admit(ReadGroup<?> group, RequestContext request, TaskSpec spec, boolean isShort) {
     Runnable start =
         () -> {
-          if (!dispatcher.start(request, isShort, inline -> run(group, request, inline))) {
+          if (!dispatcher.start(
+              request, spec, isShort, inline -> run(group, request, spec, inline))) {
             group.failAll(RegionErrors.serverIsBusy(BUSY));
           }
         };
@@ -136,10 +156,7 @@ public final class ReadExecutor {
             .build());
   }
 
-  private void run(ReadGroup<?> group, RequestContext request, boolean inline) {
-    if (!inline && dispatcher.cancellation(request) == null) {
-      group.first().awaitRoom();
-    }
+  private void run(ReadGroup<?> group, RequestContext request, TaskSpec spec, boolean inline) {
     if (failIfCancelled(group, request)) {
       return;
     }
@@ -150,24 +167,27 @@ public final class ReadExecutor {
     CompletableFuture<RegionSnapshot> snapshot =
         raftKv.snapshot(request.region(), group.first().guard()).toCompletableFuture();
     if (snapshot.isDone()) {
-      read(group, request, snapshot, inline);
+      read(group, request, spec, snapshot, inline);
     } else {
       group.flush();
       Async.whenComplete(
           snapshot,
-          (_, _) -> dispatcher.resume(request, () -> read(group, request, snapshot, false)));
+          (_, _) ->
+              dispatcher.resume(request, spec, () -> read(group, request, spec, snapshot, false)));
     }
   }
 
   private void read(
       ReadGroup<?> group,
       RequestContext request,
+      TaskSpec spec,
       CompletableFuture<RegionSnapshot> taken,
       boolean inline) {
-    boolean budgeted = inline || dispatcher.demotesLongReads(request);
     try (RegionSnapshot region = taken.join();
-        RequestSnapshot snapshot = RequestSnapshot.forRead(region, budgeted, () -> check(request));
-        RequestMemory gathered = new RequestMemory(memory)) {
+        RequestMemory gathered = new RequestMemory(memory);
+        RequestSnapshot snapshot =
+            RequestSnapshot.forRead(
+                region, inline, () -> dispatcher.checkpoint(request, inline, gathered))) {
       if (!failIfCancelled(group, request)) {
         group.read(request, snapshot, gathered, inline);
       }
@@ -178,9 +198,9 @@ public final class ReadExecutor {
       dispatcher.onInlineCompleted();
     } else if (inline) {
       dispatcher.onInlineAbandoned();
-      admit(group, request, false);
+      admit(group, request, spec, false);
     } else if (!group.isEmpty()) {
-      admit(group, request.inBackground(), false);
+      admit(group, request, spec.restarted(), false);
     }
   }
 
@@ -190,12 +210,5 @@ public final class ReadExecutor {
       group.failAll(cancellation);
     }
     return cancellation != null;
-  }
-
-  private void check(RequestContext request) {
-    RegionErrorException cancellation = dispatcher.cancellation(request);
-    if (cancellation != null) {
-      throw cancellation;
-    }
   }
 }

@@ -102,7 +102,7 @@ final class ReadGroup<R> {
                 ? CacheOnlyReads.call(() -> read.read(snapshot, memory))
                 : read.read(snapshot, memory);
       } catch (RuntimeException | Error e) {
-        if (e instanceof IncompleteReadException || snapshot.isOverBudget()) {
+        if (e instanceof IncompleteReadException || snapshot.isAbandoned()) {
           leaveOpen(position);
           return;
         }
@@ -111,7 +111,7 @@ final class ReadGroup<R> {
         sink.settled();
         continue;
       }
-      if (snapshot.isOverBudget()) {
+      if (snapshot.isAbandoned()) {
         leaveOpen(position);
         return;
       }
@@ -155,7 +155,7 @@ final class ReadGroup<R> {
     }
     try {
       return cf == null ? null : new Prefetch(cf, keys, snapshot.multiGet(cf, keys));
-    } catch (RutileException e) {
+    } catch (RutileException | IncompleteReadException e) {
       return null;
     }
   }

@@ -35,8 +35,12 @@ public final class ResponseBackpressure {
     return memory.usedBytes() <= memory.limitBytes() / 2;
   }
 
-  /** Waits until there is room for another large response, or usage stops falling. */
-  public void await() {
+  /**
+   * Waits until there is room for another large response, or usage stops falling.
+   *
+   * @param checkpoint called while waiting, since suspended reads may hold the memory
+   */
+  public void await(Runnable checkpoint) {
     long minUsed = Long.MAX_VALUE;
     long now = clock.monotonicNanos();
     long minUsedSince = now;
@@ -53,6 +57,7 @@ public final class ResponseBackpressure {
       if (!clock.awaitMonotonic(now + POLL_NANOS)) {
         return;
       }
+      checkpoint.run();
       now = clock.monotonicNanos();
     }
   }

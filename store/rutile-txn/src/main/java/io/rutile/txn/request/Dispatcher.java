@@ -5,6 +5,7 @@ import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
@@ -13,6 +14,8 @@ import io.rutile.txn.groups.ResourceGroups;
 import io.rutile.txn.groups.TaskPriority;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.pool.TaskSpec;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +86,14 @@ public final class Dispatcher {
         RegionContext.withDeadline(proto, clock), priority, RequestScope.current());
   }
 
+  /** Like {@link #accept(Context, TaskPriority)}, with a timeout in case the client sets none. */
+  public RequestContext accept(Context proto, TaskPriority priority, Duration defaultTimeout) {
+    RequestContext request = accept(proto, priority);
+    return proto.getMaxExecutionDurationMs() > 0
+        ? request
+        : request.withDeadlineNanos(clock.monotonicNanos() + defaultTimeout.toNanos());
+  }
+
   /**
    * Runs a request's first step: at once, or when the background quota allows.
    *
@@ -103,10 +114,14 @@ public final class Dispatcher {
    * @return false if the pool is full; the step will not run
    */
   public boolean start(RequestContext request, boolean isShort, Step step) {
-    if (isShort && mayRunInline(request) && tryInline(request, step)) {
-      return true;
-    }
-    return pool.offer(request.priority().queue(), charged(request, () -> step.run(false)));
+    return (isShort && mayRunInline(request) && tryInline(request, step))
+        || pool.offer(request.priority().queue(), charged(request, () -> step.run(false)));
+  }
+
+  /** Like {@link #start(RequestContext, boolean, Step)}, for a read. */
+  public boolean start(RequestContext request, TaskSpec spec, boolean isShort, Step step) {
+    return (isShort && mayRunInline(request) && tryInline(request, step))
+        || pool.offer(spec, charged(request, () -> step.run(false)));
   }
 
   /** Continues a request after a wait: on its client's event loop if it is short. Never refused. */
@@ -127,6 +142,31 @@ public final class Dispatcher {
     pool.resume(request.priority().queue(), charged(request, step));
   }
 
+  /** Continues a read on the pool. Never refused. */
+  public void resume(RequestContext request, TaskSpec spec, Runnable step) {
+    pool.resume(spec, charged(request, step));
+  }
+
+  /**
+   * A point at which a running read may be suspended, restarted or stopped.
+   *
+   * @return the monotonic time on entry
+   * @throws IncompleteReadException if the read must restart
+   * @throws RegionErrorException if it is {@linkplain #cancellation cancelled}
+   */
+  public long checkpoint(RequestContext request, boolean inline, RequestMemory memory) {
+    long now = clock.monotonicNanos();
+    boolean mayContinue = inline || pool.checkpoint(now, memory.reservedBytes());
+    RegionErrorException cancellation = cancellation(request);
+    if (cancellation != null) {
+      throw cancellation;
+    }
+    if (!mayContinue) {
+      throw new IncompleteReadException();
+    }
+    return now;
+  }
+
   private boolean tryInline(RequestContext request, Step step) {
     if (!request.scope().hasInlineBudget() || backoff.skips()) {
       return false;
@@ -145,12 +185,6 @@ public final class Dispatcher {
   public void onInlineAbandoned() {
     abandoned.increment();
     backoff.onAbandoned();
-  }
-
-  /** Whether a read that turns out long should restart {@link RequestContext#inBackground}. */
-  public boolean demotesLongReads(RequestContext request) {
-    TaskPriority priority = request.priority();
-    return groups.quota().isPaced() && !priority.background() && priority.queue() != Priority.HIGH;
   }
 
   /**
@@ -179,6 +213,8 @@ public final class Dispatcher {
   }
 
   private Runnable charged(RequestContext request, Runnable task) {
-    return request.priority().background() ? groups.quota().metered(task) : task;
+    return request.priority().background()
+        ? groups.quota().metered(task, pool::suspendedNanos)
+        : task;
   }
 }

@@ -22,9 +22,8 @@ public record RequestContext(RegionContext region, TaskPriority priority, Reques
     return new RequestContext(region, changed, scope);
   }
 
-  /** The same request, charged to the background quota. */
-  public RequestContext inBackground() {
-    return withPriority(new TaskPriority(priority.queue(), true));
+  public RequestContext withDeadlineNanos(long deadline) {
+    return new RequestContext(region.withDeadlineNanos(deadline), priority, scope);
   }
 
   /** Whether its client has so many unread responses that it should be refused. */

@@ -20,8 +20,7 @@ import io.rutile.txn.error.TxnError;
  */
 public final class RequestMemory implements MemoryAccount, AutoCloseable {
   /**
-   * There are only as many running reads as threads, so each read may hold this much without a
-   * charge.
+   * The read pool limits the number of started reads, so each may hold this much without a charge.
    */
   private static final long READ_STEP_BYTES = 256 << 10;
 
@@ -61,6 +60,10 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
   /** The most that a request can ever reserve. */
   public long limitBytes() {
     return quota.limitBytes();
+  }
+
+  public long reservedBytes() {
+    return reserved;
   }
 
   /** Whether it has reserved enough to count against the quota. */

@@ -19,18 +19,25 @@ import io.rutile.region.Buckets;
 import io.rutile.region.RegionSnapshot;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A region snapshot as one request reads it. Every few hundred entries it checks whether the
- * request is cancelled or over its work budget, and throws if so. Read loops therefore need no
- * checks of their own.
+ * A region snapshot as one request reads it. Every few hundred entries, or more often if they are
+ * slow to read, it passes a {@link #checkpoint}, where the request may be suspended or ended. Read
+ * loops therefore need no checks of their own.
  *
  * <p>Owned by the thread that runs the request. Closing it leaves the region's snapshot open.
  */
 public final class RequestSnapshot extends ForwardingReader implements RegionSnapshot {
-  /** Lookups and cursor moves between two checks: some tenths of a millisecond. */
+  /** The most lookups and cursor moves between two checkpoints. */
   private static final int STEPS_PER_CHECK = Threshold.of(256);
+
+  private static final int FIRST_STEPS = Threshold.of(16);
+
+  /** Checkpoints that are further apart than this, as on a cold disk, become more frequent. */
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final int BUDGET_STEPS = Threshold.of(4096);
 
@@ -44,34 +51,37 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   private final RegionSnapshot snapshot;
   private final boolean budgeted;
-  private final @Nullable Runnable cancellation;
+  private final @Nullable LongSupplier checkpoint;
   private final @Nullable ForCommand command;
   private SortedTree<byte[]> unreplicatedLocks;
   private @Nullable Prefetched prefetched;
   private long steps;
   private long checkedSteps;
+  private int stepsPerCheck = FIRST_STEPS;
+  private long checkedNanos;
+  private boolean abandoned;
 
   private RequestSnapshot(
       RegionSnapshot snapshot,
       boolean budgeted,
-      @Nullable Runnable cancellation,
+      @Nullable LongSupplier checkpoint,
       @Nullable ForCommand command) {
     super(snapshot);
     this.snapshot = snapshot;
     this.budgeted = budgeted;
-    this.cancellation = cancellation;
+    this.checkpoint = checkpoint;
     this.command = command;
     this.unreplicatedLocks = snapshot.unreplicatedLocks();
   }
 
   /**
    * @param budgeted whether a long read ends with {@link IncompleteReadException}, so that it can
-   *     restart on the pool or as background work
-   * @param cancellation throws if the read is cancelled
+   *     restart on the pool
+   * @param checkpoint see {@link Dispatcher#checkpoint}
    */
   public static RequestSnapshot forRead(
-      RegionSnapshot snapshot, boolean budgeted, Runnable cancellation) {
-    return new RequestSnapshot(snapshot, budgeted, cancellation, null);
+      RegionSnapshot snapshot, boolean budgeted, LongSupplier checkpoint) {
+    return new RequestSnapshot(snapshot, budgeted, checkpoint, null);
   }
 
   /**
@@ -95,26 +105,40 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   }
 
   /**
-   * Whether the work budget is exceeded. If so, the request's outcome is void, even if it caught
-   * the exception.
+   * Whether the request has exceeded its work budget or was told to restart. If so, its outcome is
+   * void, even if it caught the exception.
    */
-  public boolean isOverBudget() {
-    return budgeted && checkedSteps > BUDGET_STEPS;
+  public boolean isAbandoned() {
+    return abandoned;
+  }
+
+  /** Lets the request be suspended, or ends it by throwing. For work that reads no entries. */
+  public void checkpoint() {
+    try {
+      if (checkpoint != null) {
+        checkedNanos = checkpoint.getAsLong();
+      }
+    } catch (IncompleteReadException e) {
+      abandoned = true;
+      throw e;
+    }
   }
 
   private void step(int count) {
     steps += count;
-    if (steps - checkedSteps >= STEPS_PER_CHECK) {
-      checkedSteps = steps;
+    if (steps - checkedSteps >= stepsPerCheck) {
       check();
     }
   }
 
   private void check() {
-    if (cancellation != null) {
-      cancellation.run();
-    }
-    if (isOverBudget()) {
+    long previous = checkedNanos;
+    checkedSteps = steps;
+    checkpoint();
+    boolean slow = previous != 0 && checkedNanos - previous > CHECK_INTERVAL_NANOS;
+    stepsPerCheck = Math.clamp(slow ? stepsPerCheck / 8 : stepsPerCheck * 2L, 1, STEPS_PER_CHECK);
+    if (budgeted && steps > BUDGET_STEPS) {
+      abandoned = true;
       throw CacheOnlyReads.isActive() ? CacheOnlyReads.abandon() : new IncompleteReadException();
     }
   }

@@ -1,25 +1,46 @@
 package io.rutile.txn.storage;
 
 import com.google.protobuf.Message;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.RutileException;
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
+import io.rutile.txn.command.ReadCommand;
+import io.rutile.txn.pool.TaskSpec;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.ResponseBackpressure;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
+import java.time.Duration;
 
 /**
  * Wraps a coprocessor read to record its metrics, and to wait for response memory before it runs.
  */
 record QueryRead<R extends Message>(
     TxnRead<R> read,
+    long statement,
+    Duration defaultTimeout,
     ResponseBackpressure backpressure,
     QueryMetrics metrics,
     QueryMetrics.Kind kind)
     implements Read<R> {
+  /** An odd multiplier that spreads timestamps, so that task IDs do not make them collide. */
+  private static final long SPREAD = 0x9E3779B97F4A7C15L;
+
+  /**
+   * Identifies the statement of a query. TiDB numbers its statements, but each server from 1. A
+   * read of the latest version has no timestamp of its own to tell the servers apart.
+   */
+  static long statementOf(ReadCommand<?> command) {
+    long readTs = command.readTs();
+    return readTs == 0 || readTs == TimeStamp.MAX
+        ? TaskSpec.NO_STATEMENT
+        : readTs * SPREAD + command.context().getTaskId();
+  }
+
   @Override
   public Context context() {
     return read.context();
@@ -36,17 +57,15 @@ record QueryRead<R extends Message>(
   }
 
   @Override
-  public void awaitRoom() {
-    backpressure.await();
-  }
-
-  @Override
   public void beforeSnapshot() {
     read.beforeSnapshot();
   }
 
   @Override
   public R read(RequestSnapshot snapshot, RequestMemory memory) {
+    if (!CacheOnlyReads.isActive()) {
+      backpressure.await(snapshot::checkpoint);
+    }
     R response = read.read(snapshot, memory);
     Tracker tracker = read.tracker();
     kind.read(

@@ -38,19 +38,20 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Implements {@link RawKv}: reads run on the read pools, and writes go to {@link RawService}. */
+/** Implements {@link RawKv}: reads run on the read pool, and writes go to {@link RawService}. */
 final class RawKvFacade implements RawKv {
   private final RaftKv raftKv;
-  private final ReadPools pools;
+  private final ReadExecutors executors;
   private final ReadExecutor executor;
   private final RawReads reads;
   private final RawService writes;
   private final SchedulerMetrics metrics;
 
-  RawKvFacade(RaftKv raftKv, ReadPools pools, RawService service, SchedulerMetrics metrics) {
+  RawKvFacade(
+      RaftKv raftKv, ReadExecutors executors, RawService service, SchedulerMetrics metrics) {
     this.raftKv = raftKv;
-    this.pools = pools;
-    this.executor = pools.shortReads();
+    this.executors = executors;
+    this.executor = executors.lookups();
     this.reads = service.reads();
     this.writes = service;
     this.metrics = metrics;
@@ -154,7 +155,7 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<RawChecksumResponse> checksum(RawChecksumRequest request) {
-    return read("raw_checksum", reads.checksum(request));
+    return scan("raw_checksum", Long.MAX_VALUE, reads.checksum(request));
   }
 
   private <R> CompletionStage<R> read(String tag, Read<R> read) {
@@ -164,6 +165,6 @@ final class RawKvFacade implements RawKv {
 
   private <R> CompletionStage<R> scan(String tag, long maxRows, Read<R> read) {
     metrics.request(tag);
-    return pools.forScan(maxRows).execute(read);
+    return executors.forScan(maxRows).execute(read);
   }
 }

@@ -89,7 +89,8 @@ public record StorageOptions(
   public record Reads(
       @Setting(
               key = READERS,
-              about = "Number of threads in the unified read pool.",
+              about =
+                  "Number of reads that run at once. Gets and small scans may use a quarter more.",
               byDefault = "4",
               derived = true,
               min = "1",

@@ -112,7 +112,7 @@ final class TxnKvFacade implements TxnKv {
    */
   record Parts(
       RaftKv raftKv,
-      ReadPools pools,
+      ReadExecutors executors,
       TxnScheduler scheduler,
       TxnRead.Services services,
       TxnStatusCache statuses,
@@ -143,7 +143,7 @@ final class TxnKvFacade implements TxnKv {
         CachedGets.one(parts.raftKv(), request, request.getContext(), this::cachedGet);
     return cached != null
         ? CompletableFuture.completedFuture(cached)
-        : parts.pools().shortReads().execute(getRead(request));
+        : parts.executors().lookups().execute(getRead(request));
   }
 
   private TxnRead<GetResponse> getRead(GetRequest request) {
@@ -189,7 +189,7 @@ final class TxnKvFacade implements TxnKv {
       reads.add(getRead(requests.get(index)));
     }
     GetGroups.run(
-        parts.pools().shortReads(),
+        parts.executors().lookups(),
         reads,
         left,
         sink,
@@ -219,7 +219,7 @@ final class TxnKvFacade implements TxnKv {
                 reverse ? request.getEndKey() : request.getStartKey(),
                 reverse ? request.getStartKey() : request.getEndKey());
     long maxRows = Integer.toUnsignedLong(request.getLimit());
-    return parts.pools().forScan(maxRows).execute(read(command, refusal));
+    return parts.executors().forScan(maxRows).execute(read(command, refusal));
   }
 
   @Override
@@ -401,7 +401,7 @@ final class TxnKvFacade implements TxnKv {
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {
-    return parts.pools().shortReads().execute(read(command, refusal));
+    return parts.executors().lookups().execute(read(command, refusal));
   }
 
   private <R extends Message> CompletionStage<R> run(Command<R> command) {

@@ -124,11 +124,16 @@ final class TxnRead<R> implements Read<R> {
     throw refused;
   }
 
-  private record TrackedEnv(RegionSnapshot snapshot, RequestMemory memory, Tracker tracker)
+  private record TrackedEnv(RequestSnapshot snapshot, RequestMemory memory, Tracker tracker)
       implements ReadEnv {
     @Override
     public ReadStatistics statistics() {
       return tracker.statistics();
+    }
+
+    @Override
+    public void checkpoint() {
+      snapshot.checkpoint();
     }
 
     @Override

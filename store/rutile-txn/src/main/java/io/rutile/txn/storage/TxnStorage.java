@@ -30,6 +30,7 @@ import io.rutile.txn.lockwait.LockManager;
 import io.rutile.txn.pool.PoolMetrics;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.pool.TaskSpec;
 import io.rutile.txn.raw.BatchedCausalTimestamps;
 import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.raw.RawExpiry;
@@ -84,7 +85,6 @@ public final class TxnStorage implements AutoCloseable {
   private final LockManager lockManager;
   private final RawKv raw;
   private final TxnKvFacade txn;
-  private final TaskPool queryPool;
   private final ReadExecutor queries;
   private final ResponseBackpressure backpressure;
   private final TxnGate checks;
@@ -111,11 +111,8 @@ public final class TxnStorage implements AutoCloseable {
     readPool =
         options
             .pools()
-            .create("read", settings.reads().threads(), settings.reads().maxTasksPerThread());
-    queryPool =
-        options
-            .pools()
-            .create("query", settings.reads().threads(), settings.reads().maxTasksPerThread());
+            .createReadPool(
+                settings.reads().threads(), settings.reads().maxTasksPerThread(), options.memory());
     schedulerPool =
         options
             .pools()
@@ -169,9 +166,8 @@ public final class TxnStorage implements AutoCloseable {
                 settings.writes().pendingWriteThreshold(),
                 settings.writes().memoryQuota()));
     setLocks(settings.locks());
-    var reads = new ReadExecutor(options.raftKv(), dispatcher("read", readPool), options.memory());
-    queries = new ReadExecutor(options.raftKv(), dispatcher("query", queryPool), options.memory());
-    ReadPools readPools = new ReadPools(reads, queries);
+    queries = readExecutor("query", TaskSpec.Kind.QUERY);
+    var executors = new ReadExecutors(readExecutor("read", TaskSpec.Kind.LOOKUP), queries);
     backpressure = new ResponseBackpressure(options.memory(), options.clock());
     ApiVersionGate apiVersion = new ApiVersionGate(settings.apiVersion());
     rawService =
@@ -182,7 +178,7 @@ public final class TxnStorage implements AutoCloseable {
             settings.writes().maxKeySize(),
             options.clock(),
             new BatchedCausalTimestamps(options.oracle()::allocate, options.clock()));
-    raw = new RawKvFacade(options.raftKv(), readPools, rawService, metrics);
+    raw = new RawKvFacade(options.raftKv(), executors, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     gcPool = options.pools().create("gc-task", 1, 1);
     destroyer = new RangeDestroyer(options.engine(), gcWorker);
@@ -193,7 +189,7 @@ public final class TxnStorage implements AutoCloseable {
         new TxnKvFacade(
             new TxnKvFacade.Parts(
                 options.raftKv(),
-                readPools,
+                executors,
                 scheduler,
                 readServices,
                 statuses,
@@ -205,6 +201,10 @@ public final class TxnStorage implements AutoCloseable {
                 options.clock(),
                 metrics));
     registerGauges(options.metrics());
+  }
+
+  private ReadExecutor readExecutor(String name, TaskSpec.Kind kind) {
+    return new ReadExecutor(options.raftKv(), dispatcher(name, readPool), kind, options.memory());
   }
 
   private Dispatcher dispatcher(String name, TaskPool pool) {
@@ -242,8 +242,7 @@ public final class TxnStorage implements AutoCloseable {
             "type");
     memory.labels("in_use").callback(scheduler::memoryBytes);
     memory.labels("capacity").callback(scheduler::memoryQuota);
-    registry.readings(
-        new PoolMetrics(readPool, queryPool, schedulerPool, List.of(gcWorker, gcPool)));
+    registry.readings(new PoolMetrics(readPool, schedulerPool, List.of(gcWorker, gcPool)));
   }
 
   /**
@@ -339,10 +338,11 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /**
-   * Runs a read command from another module, such as a coprocessor query. These can be slow, so
-   * they have their own pool and do not delay gets.
+   * Runs a read command from another module, such as a coprocessor query.
+   *
+   * @param timeout applies if the client sets none
    */
-  public <R extends Message> CompletionStage<R> query(ReadCommand<R> command) {
+  public <R extends Message> CompletionStage<R> query(ReadCommand<R> command, Duration timeout) {
     metrics.request(command.tag());
     TxnRead<R> read =
         new TxnRead<>(command, readServices, checks.version(command.tag(), command.context()));
@@ -350,7 +350,9 @@ public final class TxnStorage implements AutoCloseable {
     long arrived = read.tracker().arrivedNanos();
     kind.arrived();
     CompletionStage<R> answer =
-        queries.execute(new QueryRead<>(read, backpressure, queryMetrics, kind));
+        queries.execute(
+            new QueryRead<>(
+                read, QueryRead.statementOf(command), timeout, backpressure, queryMetrics, kind));
     Async.whenComplete(
         answer, (response, failure) -> kind.answered(options.clock().monotonicNanos() - arrived));
     return answer;
@@ -397,10 +399,6 @@ public final class TxnStorage implements AutoCloseable {
 
   public TaskPool readPool() {
     return readPool;
-  }
-
-  public TaskPool queryPool() {
-    return queryPool;
   }
 
   /** The deadlock detector, which also serves requests from other stores. */
@@ -506,7 +504,6 @@ public final class TxnStorage implements AutoCloseable {
   /** Resizes the pools. */
   public void setThreads(StorageOptions.Reads reads, int writers) {
     readPool.resize(reads.threads(), reads.maxTasksPerThread());
-    queryPool.resize(reads.threads(), reads.maxTasksPerThread());
     schedulerPool.resize(writers, Integer.MAX_VALUE / writers);
   }
 
@@ -535,7 +532,6 @@ public final class TxnStorage implements AutoCloseable {
     }
     schedulerPool.close();
     readPool.close();
-    queryPool.close();
     gcPool.close();
     gcWorker.close();
   }

@@ -18,6 +18,7 @@ import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.resourcemanager.BackgroundSettings;
 import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.Share;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +83,27 @@ class ResourceGroupsTest {
 
     assertThat(groups.priorityOf(context(group, override, priority, "")).queue())
         .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"default, 1", "large, 1", "half, 0.5", "tiny, 0.125", "high, 1", "unknown, 1"})
+  void groupsOfOnePriorityShareByRate(String group, double weight) {
+    groups.update(
+        List.of(
+            rated("default", 8, Integer.MAX_VALUE),
+            rated("large", 8, 4000),
+            rated("half", 8, 2000),
+            rated("tiny", 8, 1),
+            rated("high", 16, 10)));
+
+    assertThat(groups.priorityOf(context(group, 0, CommandPri.Normal, "")).share())
+        .isEqualTo(new Share(group.equals("unknown") ? "default" : group, weight));
+  }
+
+  private static ResourceGroup rated(String name, int priority, long rate) {
+    ResourceGroup.Builder group = group(name, priority).toBuilder();
+    group.getRUSettingsBuilder().getRUBuilder().getSettingsBuilder().setFillRate(rate);
+    return group.build();
   }
 
   @Test

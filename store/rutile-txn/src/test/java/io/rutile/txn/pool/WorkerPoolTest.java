@@ -91,7 +91,7 @@ class WorkerPoolTest {
   void metricsReportTheCurrentThreadCount() {
     Map<String, Double> shown = new HashMap<>();
     try (WorkerPool pool = new WorkerPool(WorkerPool.threads("test"), 1, 100, Clock.system())) {
-      PoolMetrics metrics = new PoolMetrics(pool, pool, pool, List.of(pool));
+      PoolMetrics metrics = new PoolMetrics(pool, pool, List.of(pool));
       pool.resize(3, 100);
       metrics.read((name, labels, value) -> shown.put(name, value));
     }

@@ -41,29 +41,29 @@ class ResponseBackpressureTest {
   @Test
   void waitsWhileClientsConsumeResponses() {
     memory.charge(50);
-    backpressure.await();
+    backpressure.await(() -> {});
     assertThat(nanos).isZero();
 
     consumed = 1;
     memory.charge(40);
-    backpressure.await();
+    backpressure.await(() -> {});
     assertThat(memory.usedBytes()).isEqualTo(50);
   }
 
   @Test
   void stopsWaitingIfClientsDoNotRead() {
     memory.charge(80);
-    backpressure.await();
+    backpressure.await(() -> {});
     long gaveUp = nanos;
     assertThat(gaveUp)
         .isBetween(
             ResponseBackpressure.STALL_TIMEOUT_NANOS, 2 * ResponseBackpressure.STALL_TIMEOUT_NANOS);
-    backpressure.await();
+    backpressure.await(() -> {});
     assertThat(nanos).isEqualTo(gaveUp);
 
     nanos += TimeUnit.SECONDS.toNanos(1);
     consumed = 1;
-    backpressure.await();
+    backpressure.await(() -> {});
     assertThat(memory.usedBytes()).isEqualTo(50);
   }
 }

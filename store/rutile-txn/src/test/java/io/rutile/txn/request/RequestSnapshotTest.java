@@ -24,8 +24,12 @@ import io.rutile.txn.scan.RowBlocks;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,20 +63,20 @@ class RequestSnapshotTest {
   @ParameterizedTest
   @CsvSource({"17, 1, false", "128, 4, false", "128, 4, true", "1, 3000, false"})
   void fewRowsAreWithinTheBudget(int ranges, int rowsEach, boolean backward) {
-    assertThat(scan(ranges, rowsEach, backward, () -> {})).isEqualTo(ranges * rowsEach);
+    assertThat(scan(ranges, rowsEach, backward, () -> 0)).isEqualTo(ranges * rowsEach);
   }
 
   @ParameterizedTest
   @CsvSource({"1, 10000, false", "1, 10000, true", "100, 100, false", "1000, 0, false"})
   void manyRowsOrRangesExceedTheBudget(int ranges, int rowsEach, boolean backward) {
-    assertThatThrownBy(() -> scan(ranges, rowsEach, backward, () -> {}))
+    assertThatThrownBy(() -> scan(ranges, rowsEach, backward, () -> 0))
         .isInstanceOf(IncompleteReadException.class);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aCancelledScanEnds(boolean backward) {
-    Runnable cancelled =
+    LongSupplier cancelled =
         () -> {
           throw new CancellationException();
         };
@@ -80,14 +84,25 @@ class RequestSnapshotTest {
         .isInstanceOf(CancellationException.class);
   }
 
-  private static int scan(int ranges, long rowsEach, boolean backward, Runnable cancellation) {
+  /** The clock advances by a fixed time per checkpoint. */
+  @Test
+  void slowReadsPassMoreCheckpoints() {
+    AtomicLong fast = new AtomicLong();
+    scan(100, 4, false, fast::incrementAndGet);
+    AtomicLong slow = new AtomicLong();
+    scan(100, 4, false, () -> TimeUnit.MILLISECONDS.toNanos(2 * slow.incrementAndGet()));
+    assertThat(fast).hasValueLessThan(20);
+    assertThat(slow).hasValueGreaterThan(100);
+  }
+
+  private static int scan(int ranges, long rowsEach, boolean backward, LongSupplier checkpoint) {
     RowBlock rows = new RowBlock();
     try (RegionSnapshot region =
             new SingleEngineKv(engine)
                 .snapshot(RegionContext.of(Context.getDefaultInstance()), ReadGuard.LEADER)
                 .toCompletableFuture()
                 .join();
-        RequestSnapshot snapshot = RequestSnapshot.forRead(region, true, cancellation);
+        RequestSnapshot snapshot = RequestSnapshot.forRead(region, true, checkpoint);
         RowBlocks scanner =
             new RowBlocks(snapshot, ReadSpec.at(2), backward, false, new ReadStatistics())) {
       for (int i = 0; i < ranges; i++) {

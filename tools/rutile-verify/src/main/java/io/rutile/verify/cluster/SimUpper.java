@@ -306,7 +306,7 @@ final class SimUpper implements SimCluster.Upper {
   }
 
   /** All pools of a store are one queue here. */
-  private final class Pool implements TaskPool {
+  private final class Pool extends RestartingPool {
     @Override
     public boolean offer(Priority priority, Runnable task) {
       return tasks.add(task);

@@ -1,12 +1,12 @@
 package io.rutile.verify.engine;
 
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
+import io.rutile.verify.cluster.RestartingPool;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** A pool that any thread may offer tasks to, and whose tasks run when the test drains it. */
-final class DeferredPool implements TaskPool {
+final class DeferredPool extends RestartingPool {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
   void drain() {

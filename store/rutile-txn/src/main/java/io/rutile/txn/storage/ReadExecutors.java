@@ -3,11 +3,8 @@ package io.rutile.txn.storage;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.txn.read.ReadExecutor;
 
-/**
- * Keeps short reads from queuing behind long ones. A read holds its thread to the end, so queries
- * and large scans have a pool of their own.
- */
-record ReadPools(ReadExecutor shortReads, ReadExecutor longReads) {
+/** The two ways into the read pool: for reads that are known to be small, and for all others. */
+record ReadExecutors(ReadExecutor lookups, ReadExecutor queries) {
   /**
    * The maximum limit of a short scan. It is above the page size of TiDB's and client-go's
    * iterators, which is 256 rows.
@@ -16,6 +13,6 @@ record ReadPools(ReadExecutor shortReads, ReadExecutor longReads) {
 
   /** The executor for a scan that may return this many rows. */
   ReadExecutor forScan(long maxRows) {
-    return maxRows > SHORT_SCAN_ROWS ? longReads : shortReads;
+    return maxRows > SHORT_SCAN_ROWS ? queries : lookups;
   }
 }

@@ -1,0 +1,418 @@
+package io.rutile.txn.pool;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.CompatCounter;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.txn.pool.ReadScheduler.Verdict;
+import io.rutile.txn.pool.TaskSpec.Kind;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs every read that leaves the event loops, as a {@link ReadScheduler} decides.
+ *
+ * <p>A task keeps its thread from start to end, and is preempted by parking that thread in {@link
+ * #checkpoint}. So there are more threads than slots: they are started on demand, and the extra
+ * ones exit when idle. A task is charged for the time that it holds a slot, disk waits included.
+ *
+ * <p>Thread-safe. One lock guards all state, and no task runs under it.
+ */
+final class ReadPool implements TaskPool {
+  private static final Logger LOG = LoggerFactory.getLogger(ReadPool.class);
+  private static final long SWEEP_NANOS = MILLISECONDS.toNanos(25);
+  private static final long IDLE_NANOS = MINUTES.toNanos(1);
+
+  /**
+   * How often a long task offers its core to other threads, such as the event loops, which need
+   * only microseconds at a time. Well below Linux's time slice.
+   */
+  private static final long YIELD_NANOS = MICROSECONDS.toNanos(200);
+
+  /** The weight of the newest slice in the moving average is 1/2^4. */
+  private static final int AVERAGE_SHIFT = 4;
+
+  private static final class Job extends ReadScheduler.Task {
+    final Runnable body;
+    final long queuedNanos;
+
+    /** Null until it starts. */
+    @Nullable Worker worker;
+
+    boolean suspended;
+
+    /** Owned by its worker, like the fields below. */
+    boolean mustRestart;
+
+    long sliceStartNanos;
+    long nextYieldNanos;
+    long totalNanos;
+    long suspendedNanos;
+
+    Job(TaskSpec spec, Runnable body, long queuedNanos) {
+      super(spec);
+      this.body = body;
+      this.queuedNanos = queuedNanos;
+    }
+
+    boolean isLookup() {
+      return spec.kind() == Kind.LOOKUP;
+    }
+  }
+
+  private final Clock clock;
+  private final TaskTimes times;
+  private final CompatCounter.Child preemptions;
+  private final CompatCounter.Child restarts;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final ReadScheduler scheduler;
+
+  /** By the number in their names. */
+  private final Map<Integer, Worker> workers = new HashMap<>();
+
+  /** The most recently used comes first. */
+  private final Deque<Worker> idle = new ArrayDeque<>();
+
+  private long maxQueued;
+  private long nextSweepNanos;
+
+  /** Written under the lock, like the fields below. */
+  private volatile int slots;
+
+  private volatile int queuedLookups;
+  private volatile int queuedQueries;
+  private volatile int suspended;
+  private volatile long handled;
+  private volatile long averageSliceNanos;
+  private volatile boolean closed;
+
+  /**
+   * @param maxTasksPerSlot the queue limit per slot. Lookups and queries each have their own, so
+   *     that a flood of queries does not get lookups rejected.
+   */
+  ReadPool(
+      int slots, int maxTasksPerSlot, MemoryQuota memory, Clock clock, MetricRegistry metrics) {
+    this.clock = clock;
+    this.times = new TaskTimes(metrics, "read");
+    this.scheduler = new ReadScheduler(slots, memory::limitBytes);
+    this.nextSweepNanos = clock.monotonicNanos();
+    CompatCounter preempted =
+        metrics.counter(
+            "rutile_read_pool_preemptions_total",
+            "Reads that gave way to others, by whether they were suspended or restarted.",
+            "result");
+    preemptions = preempted.labels("suspended");
+    restarts = preempted.labels("restarted");
+    resize(slots, maxTasksPerSlot);
+  }
+
+  @Override
+  public void resize(int threads, int maxTasksPerThread) {
+    update(() -> {
+      slots = threads;
+      maxQueued = (long) threads * maxTasksPerThread;
+      scheduler.setSlots(threads);
+    });
+  }
+
+  @Override
+  public void pace(double cores) {
+    update(() -> scheduler.setPacedSlots(cores > 0 ? (int) Math.ceil(cores) : Integer.MAX_VALUE));
+  }
+
+  private void update(Runnable change) {
+    lock.lock();
+    try {
+      change.run();
+      dispatch();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public boolean offer(Priority priority, Runnable task) {
+    return offer(TaskSpec.of(priority), task);
+  }
+
+  @Override
+  public void resume(Priority priority, Runnable task) {
+    resume(TaskSpec.of(priority), task);
+  }
+
+  @Override
+  public boolean offer(TaskSpec spec, Runnable task) {
+    return enqueue(new Job(spec, task, clock.monotonicNanos()), false);
+  }
+
+  @Override
+  public void resume(TaskSpec spec, Runnable task) {
+    if (!enqueue(new Job(spec, task, clock.monotonicNanos()), true)) {
+      WorkerPool.run(task);
+    }
+  }
+
+  private boolean enqueue(Job job, boolean resumed) {
+    lock.lock();
+    try {
+      boolean full = (job.isLookup() ? queuedLookups : queuedQueries) >= maxQueued;
+      if (closed || (full && !resumed && job.spec.priority() != Priority.HIGH)) {
+        return false;
+      }
+      countQueued(job, 1);
+      scheduler.add(job, resumed);
+      dispatch();
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+  private void countQueued(Job job, int change) {
+    if (job.isLookup()) {
+      queuedLookups += change;
+    } else {
+      queuedQueries += change;
+    }
+  }
+
+  /** Fills the free slots. */
+  private void dispatch() {
+    while (!closed && scheduler.next() instanceof Job job) {
+      if (job.worker != null) {
+        job.suspended = false;
+        job.worker.wakeup.signal();
+        continue;
+      }
+      Worker worker = idle.isEmpty() ? startWorker() : idle.pop();
+      if (worker == null) {
+        scheduler.finish(job, 0);
+        scheduler.add(new Job(job.spec, job.body, job.queuedNanos), true);
+        return;
+      }
+      countQueued(job, -1);
+      job.worker = worker;
+      worker.job = job;
+      worker.wakeup.signal();
+    }
+  }
+
+  /** Returns null if the system has no thread to spare. */
+  private @Nullable Worker startWorker() {
+    int index = 0;
+    while (workers.containsKey(index)) {
+      index++;
+    }
+    Worker worker = new Worker(index);
+    try {
+      worker.start();
+    } catch (OutOfMemoryError e) {
+      LOG.warn("failed to start a read thread; reads wait for the existing ones", e);
+      return null;
+    }
+    workers.put(index, worker);
+    return worker;
+  }
+
+  private void sweepAndDispatch(long now) {
+    if (now - nextSweepNanos >= 0) {
+      nextSweepNanos = now + SWEEP_NANOS;
+      scheduler.sweep();
+    }
+    dispatch();
+  }
+
+  @Override
+  public boolean checkpoint(long nowNanos, long heldBytes) {
+    if (!(Thread.currentThread() instanceof Worker worker && worker.job instanceof Job job)) {
+      return true;
+    }
+    if (nowNanos - job.sliceStartNanos >= ReadScheduler.SLICE_NANOS && !job.mustRestart) {
+      endSlice(worker, job, nowNanos, heldBytes);
+    } else if (nowNanos - job.nextYieldNanos >= 0) {
+      Thread.yield();
+      job.nextYieldNanos = clock.monotonicNanos() + YIELD_NANOS;
+    }
+    return !job.mustRestart;
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+  private void endSlice(Worker worker, Job job, long now, long heldBytes) {
+    lock.lock();
+    try {
+      long nanos = recordSlice(job, now);
+      Verdict verdict = closed ? Verdict.CONTINUE : scheduler.endSlice(job, nanos, heldBytes);
+      job.suspended = verdict == Verdict.SUSPEND;
+      job.mustRestart = verdict == Verdict.RESTART;
+      sweepAndDispatch(now);
+      if (job.mustRestart) {
+        restarts.increment();
+      } else if (job.suspended) {
+        preemptions.increment();
+        suspended++;
+        while (job.suspended) {
+          // The running tasks may all be blocked, and then nothing else would sweep.
+          if (!worker.await(2 * SWEEP_NANOS)) {
+            sweepAndDispatch(clock.monotonicNanos());
+          }
+        }
+        suspended--;
+      }
+    } finally {
+      lock.unlock();
+    }
+    job.sliceStartNanos = clock.monotonicNanos();
+    job.suspendedNanos += job.sliceStartNanos - now;
+  }
+
+  /** Returns the length of the slice that ends now. */
+  private long recordSlice(Job job, long now) {
+    long nanos = now - job.sliceStartNanos;
+    job.totalNanos += nanos;
+    long average = averageSliceNanos;
+    averageSliceNanos = average + ((nanos - average) >> AVERAGE_SHIFT);
+    return nanos;
+  }
+
+  @Override
+  public long suspendedNanos() {
+    return Thread.currentThread() instanceof Worker worker && worker.job instanceof Job job
+        ? job.suspendedNanos
+        : 0;
+  }
+
+  private final class Worker extends Thread {
+    final Condition wakeup = lock.newCondition();
+    private final int index;
+
+    /** Set by other threads only while this worker is idle. */
+    @Nullable Job job;
+
+    private int executed;
+
+    Worker(int index) {
+      super("read-" + index);
+      this.index = index;
+      setDaemon(true);
+    }
+
+    @Override
+    public void run() {
+      for (Job next = finishAndTake(null); next != null; next = finishAndTake(next)) {
+        long started = clock.monotonicNanos();
+        next.sliceStartNanos = started;
+        next.nextYieldNanos = started + ReadScheduler.SLICE_NANOS;
+        WorkerPool.run(next.body);
+        if (executed++ % TaskTimes.TIMED == 0) {
+          long lastSlice = clock.monotonicNanos() - next.sliceStartNanos;
+          times.waited(next.spec.priority(), started - next.queuedNanos);
+          times.executed(next.spec.priority(), next.totalNanos + lastSlice);
+          times.ran(next.totalNanos + lastSlice, lastSlice);
+        }
+      }
+    }
+
+    /** Waits for the next job; null if this worker should exit. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    private @Nullable Job finishAndTake(@Nullable Job finished) {
+      long now = clock.monotonicNanos();
+      lock.lock();
+      try {
+        if (finished != null) {
+          job = null;
+          handled++;
+          idle.push(this);
+          scheduler.finish(finished, recordSlice(finished, now));
+          sweepAndDispatch(now);
+        }
+        while (job == null) {
+          if (closed
+              || (!await(IDLE_NANOS)
+                  && job == null
+                  && workers.size() > slots + scheduler.reserveSlots())) {
+            idle.remove(this);
+            workers.remove(index);
+            break;
+          }
+        }
+        return job;
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    /** Waits for a wakeup; false on a timeout. */
+    @SuppressWarnings("WaitNotInLoop") // The callers loop.
+    boolean await(long nanos) {
+      try {
+        return wakeup.awaitNanos(nanos) > 0;
+      } catch (InterruptedException e) {
+        return true; // Only closing the pool stops a worker.
+      }
+    }
+  }
+
+  @Override
+  public long estimatedWaitNanos() {
+    return averageSliceNanos * queued() / slots;
+  }
+
+  @Override
+  public int threads() {
+    return slots;
+  }
+
+  @Override
+  public long handled() {
+    return handled;
+  }
+
+  @Override
+  public int queued() {
+    return queuedLookups + queuedQueries + suspended;
+  }
+
+  @Override
+  public boolean closed() {
+    return closed;
+  }
+
+  /** Wakes the suspended tasks and runs the queued ones, which all see that the pool is closed. */
+  @Override
+  public void close() {
+    List<Job> unstarted = new ArrayList<>();
+    List<Worker> stopping;
+    lock.lock();
+    try {
+      closed = true;
+      for (ReadScheduler.Task task : scheduler.drain()) {
+        Job job = (Job) task;
+        job.suspended = false;
+        if (job.worker == null) {
+          countQueued(job, -1);
+          unstarted.add(job);
+        }
+      }
+      stopping = List.copyOf(workers.values());
+      stopping.forEach(worker -> worker.wakeup.signal());
+    } finally {
+      lock.unlock();
+    }
+    unstarted.forEach(job -> WorkerPool.run(job.body));
+    WorkerPool.join(stopping, clock, WorkerPool.CLOSE_NANOS_MAX);
+  }
+}

@@ -1,0 +1,600 @@
+package io.rutile.txn.pool;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.rutile.txn.pool.TaskSpec.Kind;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The policy of the {@link ReadPool}: which tasks run, which are suspended, and which restart. It
+ * has no clock and no threads; its driver reports how long each task has run.
+ *
+ * <p><b>Slots.</b> A task runs in one of a fixed number of slots, for one time slice at a time. A
+ * few reserve slots take only lookups, which so make progress even while every query is blocked.
+ *
+ * <p><b>Order.</b> Slots are shared by weighted fair queuing, first among <i>flows</i> (the tasks
+ * of one resource group and priority), then among a flow's {@linkplain Level levels}. The
+ * statements of a level are served round-robin. Every weight is positive, so nothing starves.
+ *
+ * <p><b>Permits.</b> A suspended task holds a thread, a snapshot and memory, so a task needs a
+ * permit to run on past its first slices. Permits are limited, but every flow can get one. A task
+ * that gets none is restarted, and then waits for a permit while holding nothing. Short tasks need
+ * no permit, so long ones cannot lock them out.
+ *
+ * <p><b>Memory.</b> While the holders of permits have over a quarter of the memory quota, no more
+ * are admitted and only the oldest run: one per slot, and one per flow. The others stay suspended,
+ * so they do not grow, until those have finished.
+ *
+ * <p>Not thread-safe.
+ */
+final class ReadScheduler {
+  static final long SLICE_NANOS = MILLISECONDS.toNanos(2);
+
+  /** The slices that a task may run without a permit. A pause, however long, costs only one. */
+  static final int TRIAL_SLICES = 3;
+
+  /** How long a task keeps its slot against its own level. This saves most thread switches. */
+  private static final long QUANTUM_NANOS = 5 * SLICE_NANOS;
+
+  private static final long CHARGE_MIN_NANOS = MICROSECONDS.toNanos(1);
+
+  /** A longer slice met a pause or a stalled disk, which must not leave its flow in debt. */
+  private static final long CHARGE_MAX_NANOS = 10 * SLICE_NANOS;
+
+  /** Trials are held back while restarts have wasted more than one part in this many. */
+  private static final int WASTE_DIVISOR = 32;
+
+  private static final long WASTE_BURST_NANOS = MILLISECONDS.toNanos(200);
+
+  /** A flow's permits beyond two per slot. A statement gets only one of these. */
+  static final int EXTRA_PERMITS = 32;
+
+  /** The pool has enough permits for this many flows to reach their limit. */
+  static final int FULL_FLOWS = 4;
+
+  private static final int STATEMENTS_MAX = 4096;
+
+  /** A class of statements, by how long their tasks have run in total. */
+  private enum Level {
+    LOOKUP(16),
+    SHORT(16),
+    MEDIUM(4),
+    LONG(1);
+
+    private static final long MEDIUM_FROM_NANOS = MILLISECONDS.toNanos(5);
+    private static final long LONG_FROM_NANOS = MILLISECONDS.toNanos(100);
+
+    final int weight;
+
+    Level(int weight) {
+      this.weight = weight;
+    }
+  }
+
+  /** What a task does at the end of a slice. */
+  enum Verdict {
+    /** It keeps its slot. */
+    CONTINUE,
+    /** It has given up its slot, and waits until {@link #next} returns it, possibly at once. */
+    SUSPEND,
+    /** It must release what it holds and {@link #finish}. */
+    RESTART
+  }
+
+  /** A task and its scheduling state. */
+  static class Task {
+    final TaskSpec spec;
+    private @Nullable Statement statement;
+
+    /** The lane that is charged for the current slice; null in a reserve slot. */
+    private @Nullable Lane lane;
+
+    private boolean active;
+    private boolean hasPermit;
+
+    /** Whether it is among the oldest holders of permits, which run even if memory is short. */
+    private boolean senior;
+
+    private int trialSlices;
+    private long ranNanos;
+    private long quantumNanos;
+    private long heldBytes;
+
+    Task(TaskSpec spec) {
+      this.spec = spec;
+    }
+
+    private Statement statement() {
+      return Objects.requireNonNull(statement);
+    }
+  }
+
+  private record FlowKey(Share share, Priority priority) {}
+
+  private record StatementKey(FlowKey flow, long id) {}
+
+  private static final class Statement {
+    /** Its tasks that wait for a slot. Those with a permit come first. */
+    @SuppressWarnings("JdkObsolete") // Most statements have one task, which needs no array.
+    final Deque<Task> waiting = new LinkedList<>();
+
+    final boolean isLookup;
+    Flow flow;
+
+    /** Null if it has only one task. */
+    @Nullable StatementKey key;
+
+    /** Null unless a task is waiting. */
+    @Nullable Lane lane;
+
+    /** Its tasks that run, hold a permit or wait for one. */
+    int active;
+
+    long ranNanos;
+
+    Statement(Flow flow, boolean isLookup) {
+      this.flow = flow;
+      this.isLookup = isLookup;
+    }
+
+    Level level() {
+      if (ranNanos >= Level.MEDIUM_FROM_NANOS) {
+        return ranNanos >= Level.LONG_FROM_NANOS ? Level.LONG : Level.MEDIUM;
+      }
+      return isLookup && ranNanos < SLICE_NANOS ? Level.LOOKUP : Level.SHORT;
+    }
+  }
+
+  /** The waiting statements of one flow and level. */
+  private static final class Lane {
+    final Level level;
+    final SequencedSet<Statement> statements = new LinkedHashSet<>();
+
+    /** Running time divided by weight. The lane with the least goes next. */
+    double virtualTime;
+
+    Lane(Level level) {
+      this.level = level;
+    }
+  }
+
+  private static final class Flow {
+    final Priority priority;
+    final double weight;
+    final List<Lane> lanes = new ArrayList<>();
+
+    /** The holders of permits, oldest first. */
+    final SequencedSet<Task> permits = new LinkedHashSet<>();
+
+    final Deque<Task> awaitingPermit = new ArrayDeque<>();
+    int tasks;
+    double virtualTime;
+
+    /** The virtual time of the lane served last. An idle lane saves no credit beyond it. */
+    double laneClock;
+
+    Flow(FlowKey key) {
+      priority = key.priority;
+      weight =
+          key.share.weight()
+              * switch (priority) {
+                case HIGH -> 64;
+                case NORMAL -> 8;
+                case LOW -> 1;
+              };
+      for (Level level : Level.values()) {
+        lanes.add(new Lane(level));
+      }
+    }
+
+    Lane lane(Level level) {
+      return lanes.get(level.ordinal());
+    }
+  }
+
+  private final LongSupplier memoryQuota;
+  private final SequencedMap<FlowKey, Flow> flows = new LinkedHashMap<>();
+
+  /** Recent statements, in access order, so that a later page or region inherits their level. */
+  private final SequencedMap<StatementKey, Statement> statements =
+      new LinkedHashMap<>(16, 0.75f, true);
+
+  /** The holders of permits, oldest first. */
+  private final SequencedSet<Task> permits = new LinkedHashSet<>();
+
+  private final Deque<Task> expedited = new ArrayDeque<>();
+  private int slots;
+  private int pacedSlots = Integer.MAX_VALUE;
+  private int running;
+  private int runningInReserve;
+  private int runningPaced;
+  private int awaitingPermit;
+  private long heldBytes;
+  private long wasteCreditNanos = WASTE_BURST_NANOS;
+
+  /** The virtual time of the flow served last. An idle flow saves no credit beyond it. */
+  private double flowClock;
+
+  /**
+   * @param memoryQuota the quota, in bytes, from which the tasks take their memory
+   */
+  ReadScheduler(int slots, LongSupplier memoryQuota) {
+    this.slots = slots;
+    this.memoryQuota = memoryQuota;
+  }
+
+  void setSlots(int slots) {
+    this.slots = slots;
+    markSeniors();
+  }
+
+  /** Limits the slots of long statements, except those of high priority. */
+  void setPacedSlots(int pacedSlots) {
+    this.pacedSlots = pacedSlots;
+  }
+
+  int reserveSlots() {
+    return Math.ceilDiv(slots, 4);
+  }
+
+  /**
+   * Queues a task.
+   *
+   * @param resumed whether it continues an earlier task, and so has already waited for a permit
+   */
+  void add(Task task, boolean resumed) {
+    TaskSpec spec = task.spec;
+    FlowKey key = new FlowKey(spec.share(), spec.priority());
+    Flow flow = flows.computeIfAbsent(key, Flow::new);
+    Statement statement = statementOf(spec, key, flow);
+    task.statement = statement;
+    flow.tasks++;
+    if (spec.kind() != Kind.RESTARTED) {
+      statement.waiting.addLast(task);
+      updateLane(statement);
+      return;
+    }
+    activate(task);
+    awaitingPermit++;
+    if (resumed) {
+      flow.awaitingPermit.addFirst(task);
+    } else {
+      flow.awaitingPermit.addLast(task);
+    }
+  }
+
+  private Statement statementOf(TaskSpec spec, FlowKey key, Flow flow) {
+    if (spec.statement() == TaskSpec.NO_STATEMENT) {
+      return new Statement(flow, spec.kind() == Kind.LOOKUP);
+    }
+    StatementKey id = new StatementKey(key, spec.statement());
+    Statement statement = statements.get(id);
+    if (statement == null) {
+      statement = new Statement(flow, false);
+      statement.key = id;
+      remember(statement);
+    }
+    statement.flow = flow; // An idle flow may have been dropped since its last task.
+    return statement;
+  }
+
+  private void remember(Statement statement) {
+    if (statement.key != null) {
+      statements.put(statement.key, statement);
+      if (statements.size() > STATEMENTS_MAX) {
+        statements.pollFirstEntry();
+      }
+    }
+  }
+
+  /** Gives a free slot to a task, or returns null. Call until then after every other method. */
+  @Nullable Task next() {
+    grantPermits();
+    if (runningInReserve < reserveSlots()) {
+      Task task = expedited.isEmpty() ? takeLookup() : expedited.remove();
+      if (task != null) {
+        runningInReserve++;
+        activate(task);
+        return task;
+      }
+    }
+    if (running >= slots) {
+      return null;
+    }
+    Task task = expedited.poll();
+    if (task != null) {
+      return occupySlot(task, task.statement().flow.lane(Level.LOOKUP));
+    }
+    Task best = null;
+    for (Flow flow : flows.values()) {
+      if (flow.tasks > 0
+          && (best == null || flow.virtualTime < best.statement().flow.virtualTime)) {
+        Task candidate = nextOf(flow);
+        best = candidate == null ? best : candidate;
+      }
+    }
+    return best == null ? null : serve(best);
+  }
+
+  private @Nullable Task takeLookup() {
+    Flow best = null;
+    for (Flow flow : flows.values()) {
+      if (!flow.lane(Level.LOOKUP).statements.isEmpty()
+          && (best == null || flow.virtualTime < best.virtualTime)) {
+        best = flow;
+      }
+    }
+    return best == null
+        ? null
+        : take(best.lane(Level.LOOKUP).statements.getFirst().waiting.getFirst());
+  }
+
+  private @Nullable Task nextOf(Flow flow) {
+    Task best = null;
+    double bestTime = Double.POSITIVE_INFINITY;
+    for (Lane lane : flow.lanes) {
+      if (lane.statements.isEmpty()
+          || lane.virtualTime >= bestTime
+          || (isPaced(flow, lane) && runningPaced >= pacedSlots)) {
+        continue;
+      }
+      for (Statement statement : lane.statements) {
+        Task task = nextOf(statement);
+        if (task != null) {
+          best = task;
+          bestTime = lane.virtualTime;
+          break;
+        }
+      }
+    }
+    return best;
+  }
+
+  private static boolean isPaced(Flow flow, Lane lane) {
+    return lane.level == Level.LONG && flow.priority != Priority.HIGH;
+  }
+
+  private @Nullable Task nextOf(Statement statement) {
+    for (Task task : statement.waiting) {
+      if (!task.hasPermit) {
+        return statement.isLookup || mayStartTask(statement) ? task : null;
+      }
+      if (task.senior || !isMemoryShort()) {
+        return task;
+      }
+    }
+    return null;
+  }
+
+  /** Whether a statement may start another task, given the risk that it will have to restart. */
+  private boolean mayStartTask(Statement statement) {
+    Flow flow = statement.flow;
+    return statement.active == 0
+        ? wasteCreditNanos >= 0 || hasSparePermit(flow)
+        : flow.permits.size() < 2 * slots && hasSparePermit(flow);
+  }
+
+  private Task serve(Task task) {
+    Statement statement = task.statement();
+    Flow flow = statement.flow;
+    Lane lane = Objects.requireNonNull(statement.lane);
+    flowClock = Math.max(flowClock, flow.virtualTime);
+    flow.virtualTime = flowClock;
+    flow.laneClock = Math.max(flow.laneClock, lane.virtualTime);
+    lane.virtualTime = flow.laneClock;
+    take(task);
+    if (wasteCreditNanos < 0 && !task.hasPermit && !statement.isLookup) {
+      grantPermit(task);
+    }
+    return occupySlot(task, lane);
+  }
+
+  /** Dequeues a task, and moves its statement to the back of its lane. */
+  private static Task take(Task task) {
+    Statement statement = task.statement();
+    statement.waiting.remove(task);
+    Objects.requireNonNull(statement.lane).statements.remove(statement);
+    statement.lane = null;
+    updateLane(statement);
+    return task;
+  }
+
+  /** Keeps a statement in the lane of its level for as long as it has a waiting task. */
+  private static void updateLane(Statement statement) {
+    Lane lane = statement.waiting.isEmpty() ? null : statement.flow.lane(statement.level());
+    if (lane != statement.lane) {
+      if (statement.lane != null) {
+        statement.lane.statements.remove(statement);
+      }
+      if (lane != null) {
+        lane.statements.add(statement);
+      }
+      statement.lane = lane;
+    }
+  }
+
+  private static void activate(Task task) {
+    if (!task.active) {
+      task.active = true;
+      task.statement().active++;
+    }
+  }
+
+  private Task occupySlot(Task task, Lane lane) {
+    activate(task);
+    task.lane = lane;
+    running++;
+    runningPaced += isPaced(task.statement().flow, lane) ? 1 : 0;
+    return task;
+  }
+
+  private void releaseSlot(Task task) {
+    if (task.lane == null) {
+      runningInReserve--;
+    } else {
+      running--;
+      runningPaced -= isPaced(task.statement().flow, task.lane) ? 1 : 0;
+      task.lane = null;
+    }
+  }
+
+  /**
+   * Ends a slice of a running task.
+   *
+   * @param nanos the length of the slice
+   * @param bytes the memory that the task holds
+   */
+  Verdict endSlice(Task task, long nanos, long bytes) {
+    charge(task, nanos);
+    Statement statement = task.statement();
+    if (!task.hasPermit) {
+      if (!hasSparePermit(statement.flow)) {
+        return ++task.trialSlices < TRIAL_SLICES ? Verdict.CONTINUE : restart(task);
+      }
+      grantPermit(task);
+    }
+    heldBytes += bytes - task.heldBytes;
+    task.heldBytes = bytes;
+    releaseSlot(task);
+    statement.waiting.addFirst(task);
+    updateLane(statement);
+    if (task.quantumNanos < QUANTUM_NANOS) {
+      Objects.requireNonNull(statement.lane).statements.addFirst(statement);
+    } else {
+      Objects.requireNonNull(statement.lane).statements.addLast(statement);
+      task.quantumNanos = 0;
+    }
+    return Verdict.SUSPEND;
+  }
+
+  private Verdict restart(Task task) {
+    wasteCreditNanos -= task.ranNanos;
+    return Verdict.RESTART;
+  }
+
+  /** Ends a running task, whose last slice took {@code nanos}. */
+  void finish(Task task, long nanos) {
+    charge(task, nanos);
+    releaseSlot(task);
+    Statement statement = task.statement();
+    statement.active--;
+    statement.flow.tasks--;
+    if (task.hasPermit) {
+      statement.flow.permits.remove(task);
+      permits.remove(task);
+      markSeniors();
+      heldBytes -= task.heldBytes;
+      remember(statement); // Many short statements may have displaced it meanwhile.
+    }
+  }
+
+  private void charge(Task task, long nanos) {
+    long cost = Math.clamp(nanos, CHARGE_MIN_NANOS, CHARGE_MAX_NANOS);
+    Statement statement = task.statement();
+    task.ranNanos += cost;
+    task.quantumNanos += cost;
+    statement.ranNanos += cost;
+    updateLane(statement);
+    wasteCreditNanos = Math.min(wasteCreditNanos + cost / WASTE_DIVISOR, WASTE_BURST_NANOS);
+    if (task.lane != null) {
+      task.lane.virtualTime += (double) cost / task.lane.level.weight;
+      statement.flow.virtualTime += cost / statement.flow.weight;
+    }
+  }
+
+  private boolean mayGrantPermit(Flow flow) {
+    int flowMax = 2 * slots + EXTRA_PERMITS;
+    return flow.permits.isEmpty()
+        || (flow.permits.size() < flowMax
+            && permits.size() < FULL_FLOWS * flowMax
+            && (permits.size() < slots || !isMemoryShort()));
+  }
+
+  private boolean hasSparePermit(Flow flow) {
+    return flow.awaitingPermit.isEmpty() && mayGrantPermit(flow);
+  }
+
+  private void grantPermit(Task task) {
+    task.hasPermit = true;
+    task.statement().flow.permits.add(task);
+    permits.add(task);
+    markSeniors();
+  }
+
+  private void markSeniors() {
+    permits.stream().limit(slots).forEach(task -> task.senior = true);
+    for (Flow flow : flows.values()) {
+      if (!flow.permits.isEmpty()) {
+        flow.permits.getFirst().senior = true;
+      }
+    }
+  }
+
+  private boolean isMemoryShort() {
+    return heldBytes > memoryQuota.getAsLong() / 4;
+  }
+
+  /** Gives free permits to restarted tasks, in the order of their arrival within each flow. */
+  private void grantPermits() {
+    while (awaitingPermit > 0) {
+      Flow best = null;
+      for (Flow flow : flows.values()) {
+        if (!flow.awaitingPermit.isEmpty()
+            && mayGrantPermit(flow)
+            && (best == null || flow.virtualTime < best.virtualTime)) {
+          best = flow;
+        }
+      }
+      if (best == null) {
+        return;
+      }
+      Task task = best.awaitingPermit.remove();
+      awaitingPermit--;
+      grantPermit(task);
+      task.statement().waiting.addFirst(task);
+      updateLane(task.statement());
+    }
+  }
+
+  /** Moves cancelled tasks ahead of all others, so that they end, and forgets idle flows. */
+  void sweep() {
+    expedite(task -> task.spec.cancelled().getAsBoolean());
+    flows.values().removeIf(flow -> flow.tasks == 0 && flow.virtualTime <= flowClock);
+  }
+
+  /** Removes and returns all tasks that are not running. Call only {@link #finish} afterwards. */
+  List<Task> drain() {
+    expedite(_ -> true);
+    List<Task> all = List.copyOf(expedited);
+    expedited.clear();
+    return all;
+  }
+
+  private void expedite(Predicate<Task> filter) {
+    Predicate<Task> move = task -> filter.test(task) && expedited.add(task);
+    for (Flow flow : flows.values()) {
+      awaitingPermit -= flow.awaitingPermit.size();
+      flow.awaitingPermit.removeIf(move);
+      awaitingPermit += flow.awaitingPermit.size();
+      for (Lane lane : flow.lanes) {
+        for (Statement statement : List.copyOf(lane.statements)) {
+          statement.waiting.removeIf(move);
+          updateLane(statement);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,347 @@
+package io.rutile.txn.pool;
+
+import static io.rutile.txn.pool.Priority.HIGH;
+import static io.rutile.txn.pool.Priority.LOW;
+import static io.rutile.txn.pool.Priority.NORMAL;
+import static io.rutile.txn.pool.ReadScheduler.SLICE_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.data.Percentage.withPercentage;
+
+import io.rutile.base.clock.ManualTimers;
+import io.rutile.txn.pool.TaskSpec.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Drives the scheduler on virtual time, with clients that each run one statement after another. */
+class ReadSchedulerTest {
+  private static final long MICROS = 1_000;
+  private static final long MILLIS = 1_000 * MICROS;
+  private static final long SECONDS = 1_000 * MILLIS;
+  private static final int SLOTS = 4;
+  private static final int FLOW_PERMITS = 2 * SLOTS + ReadScheduler.EXTRA_PERMITS;
+  private static final long QUOTA = 256 << 20;
+
+  /** How many tasks of a statement TiDB has in flight. */
+  private static final int CONCURRENCY = 15;
+
+  private final ManualTimers time = new ManualTimers(0);
+  private final ReadScheduler scheduler = new ReadScheduler(SLOTS, () -> QUOTA);
+  private long statements;
+  private long usedNanos;
+  private long wastedNanos;
+  private int switches;
+  private int started;
+  private int maxStarted;
+  private long heldBytes;
+  private long maxHeldBytes;
+
+  private final class Client {
+    Priority priority = NORMAL;
+    Share share = Share.DEFAULT;
+    Kind kind = Kind.QUERY;
+    final int tasks;
+    final long taskNanos;
+
+    /** The memory that a task holds at its end. It grows evenly. */
+    long taskBytes;
+
+    long pauseNanos;
+    boolean cancelled;
+    long ranNanos;
+    int completed;
+    long maxLatency;
+    private long beganNanos;
+    private int unsent;
+    private int unfinished;
+
+    Client(int tasks, long taskNanos) {
+      this.tasks = tasks;
+      this.taskNanos = taskNanos;
+    }
+
+    Client at(Priority value) {
+      priority = value;
+      return this;
+    }
+
+    Client in(String group, double weight) {
+      share = new Share(group, weight);
+      return this;
+    }
+
+    Client holding(long bytes) {
+      taskBytes = bytes;
+      return this;
+    }
+
+    Client pausing(long nanos) {
+      pauseNanos = nanos;
+      return this;
+    }
+
+    Client lookups() {
+      kind = Kind.LOOKUP;
+      return this;
+    }
+
+    Client start() {
+      long id = kind == Kind.LOOKUP ? TaskSpec.NO_STATEMENT : ++statements;
+      TaskSpec spec = new TaskSpec(priority, share, kind, id, () -> cancelled);
+      beganNanos = time.monotonicNanos();
+      unsent = tasks;
+      unfinished = tasks;
+      for (int i = Math.min(tasks, CONCURRENCY); i > 0; i--) {
+        send(spec);
+      }
+      dispatch(null);
+      return this;
+    }
+
+    void send(TaskSpec spec) {
+      unsent--;
+      scheduler.add(new SimTask(spec, spec, this), false);
+    }
+
+    void onTaskDone(TaskSpec spec) {
+      if (--unfinished == 0) {
+        completed++;
+        maxLatency = Math.max(maxLatency, time.monotonicNanos() - beganNanos);
+        if (!cancelled) {
+          time.after(pauseNanos, this::start);
+        }
+      } else if (unsent > 0) {
+        send(spec);
+      }
+    }
+  }
+
+  private final class SimTask extends ReadScheduler.Task {
+    final TaskSpec original;
+    final Client client;
+    long done;
+    long bytes;
+
+    SimTask(TaskSpec spec, TaskSpec original, Client client) {
+      super(spec);
+      this.original = original;
+      this.client = client;
+    }
+
+    void runSlice() {
+      if (done == 0) {
+        maxStarted = Math.max(maxStarted, ++started);
+      }
+      long nanos = client.cancelled ? 1 : Math.min(SLICE_NANOS, client.taskNanos - done);
+      time.after(nanos, () -> endSlice(nanos));
+    }
+
+    private void endSlice(long nanos) {
+      done += nanos;
+      usedNanos += nanos;
+      client.ranNanos += nanos;
+      hold((long) ((double) client.taskBytes * done / client.taskNanos));
+      if (done == client.taskNanos || client.cancelled) {
+        finish(nanos);
+        client.onTaskDone(original);
+      } else {
+        switch (scheduler.endSlice(this, nanos, bytes)) {
+          case CONTINUE -> runSlice();
+          case SUSPEND -> {}
+          case RESTART -> {
+            wastedNanos += done;
+            scheduler.add(new SimTask(spec.restarted(), original, client), false);
+            finish(0);
+          }
+        }
+      }
+      dispatch(this);
+    }
+
+    private void hold(long now) {
+      heldBytes += now - bytes;
+      bytes = now;
+      maxHeldBytes = Math.max(maxHeldBytes, heldBytes);
+    }
+
+    private void finish(long nanos) {
+      scheduler.finish(this, nanos);
+      started--;
+      hold(0);
+    }
+  }
+
+  private void dispatch(SimTask yielding) {
+    while (scheduler.next() instanceof SimTask task) {
+      switches += task.done > 0 && task != yielding ? 1 : 0;
+      task.runSlice();
+    }
+  }
+
+  private List<Client> sessions(int count, int tasks, long taskNanos, Priority priority) {
+    return IntStream.range(0, count)
+        .mapToObj(_ -> new Client(tasks, taskNanos).at(priority).start())
+        .toList();
+  }
+
+  private static double ranNanos(List<Client> clients) {
+    return clients.stream().mapToLong(client -> client.ranNanos).sum();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 12, 200})
+  void aShortQueryWaitsTwoSlicesAtMostBesideLongOnes(int sessions) {
+    sessions(sessions, 15, 3 * SECONDS, NORMAL);
+    time.advanceNanos(10 * SECONDS);
+    Client client = new Client(1, 300 * MICROS).pausing(7 * MILLIS).start();
+    time.advanceNanos(10 * SECONDS);
+    assertThat(client.completed).isGreaterThan(1000);
+    assertThat(client.maxLatency).isLessThanOrEqualTo(2 * SLICE_NANOS + client.taskNanos);
+  }
+
+  @Test
+  void aMediumQueryPassesLongOnes() {
+    sessions(12, 15, 3 * SECONDS, NORMAL);
+    time.advanceNanos(2 * SECONDS);
+    Client client = new Client(2, 20 * MILLIS).pausing(50 * MILLIS).start();
+    time.advanceNanos(10 * SECONDS);
+    assertThat(client.completed).isGreaterThan(90);
+    assertThat(client.maxLatency).isLessThan(60 * MILLIS);
+  }
+
+  @Test
+  void aStatementOfManyShortTasksCountsAsLong() {
+    Client paged = new Client(1_000_000, MILLIS).start();
+    time.advanceNanos(SECONDS);
+    long before = paged.ranNanos;
+    List<Client> fresh = sessions(15, 1, MILLIS, NORMAL);
+    time.advanceNanos(5 * SECONDS);
+    assertThat(ranNanos(fresh) / (paged.ranNanos - before)).isCloseTo(16, withPercentage(5));
+  }
+
+  @Test
+  void aHighQueryIsBarelySlowedByLowOnes() {
+    sessions(12, 4, SECONDS, LOW);
+    time.advanceNanos(SECONDS);
+    Client high = new Client(4, SECONDS).at(HIGH).start();
+    time.advanceNanos(10 * SECONDS);
+    assertThat(high.completed).isGreaterThan(8);
+    assertThat(high.maxLatency).isLessThan(1100 * MILLIS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HIGH, NORMAL, 8", "NORMAL, LOW, 8", "HIGH, LOW, 64"})
+  void prioritiesSetShares(Priority upper, Priority lower, double ratio) {
+    List<Client> many = sessions(20, 15, SECONDS, lower);
+    List<Client> one = sessions(1, 1000, SECONDS, upper);
+    time.advanceNanos(30 * SECONDS);
+    assertThat(ranNanos(one) / ranNanos(many)).isCloseTo(ratio, withPercentage(5));
+  }
+
+  /** A group gains nothing by sending more statements, or shorter ones. */
+  @ParameterizedTest
+  @CsvSource({"1, 1", "0.25, 1", "1, 500", "0.25, 500"})
+  void groupsShareByWeight(double weight, long taskMillis) {
+    List<Client> flood =
+        IntStream.range(0, 100)
+            .mapToObj(_ -> new Client(1, taskMillis * MILLIS).in("flood", weight).start())
+            .toList();
+    Client other = new Client(1000, SECONDS).in("other", 1).start();
+    time.advanceNanos(20 * SECONDS);
+    assertThat(ranNanos(flood) / other.ranNanos).isCloseTo(weight, withPercentage(5));
+  }
+
+  @Test
+  void anIdleGroupSavesNoCredit() {
+    new Client(1, MILLIS).in("late", 1).pausing(100 * SECONDS).start();
+    Client busy = new Client(1000, SECONDS).start();
+    time.advanceNanos(20 * SECONDS);
+    long before = busy.ranNanos;
+    Client late = new Client(1000, SECONDS).in("late", 1).start();
+    time.advanceNanos(SECONDS);
+    assertThat(late.ranNanos).isCloseTo(busy.ranNanos - before, withPercentage(5));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 16, 3000", "12, 4, 300", "30, 15, 50", "200, 1, 20", "200, 4, 8"})
+  void longQueriesAloneLoseLittle(int sessions, int tasks, long taskMillis) {
+    sessions(sessions, tasks, taskMillis * MILLIS, NORMAL);
+    time.advanceNanos(30 * SECONDS);
+    long capacity = SLOTS * 30 * SECONDS;
+    assertThat(usedNanos - wastedNanos).isGreaterThan(capacity * 96 / 100);
+    assertThat((long) switches).isLessThan(sessions == 1 ? 1 : capacity / (4 * MILLIS));
+    assertThat(maxStarted).isLessThanOrEqualTo(FLOW_PERMITS + SLOTS);
+  }
+
+  @Test
+  void suspendedTasksHoldBoundedMemory() {
+    long bytes = QUOTA / 8;
+    List<Client> clients =
+        IntStream.range(0, 30)
+            .mapToObj(_ -> new Client(4, 200 * MILLIS).holding(bytes).start())
+            .toList();
+    time.advanceNanos(60 * SECONDS);
+    assertThat(maxHeldBytes).isLessThan(QUOTA / 4 + SLOTS * bytes);
+    assertThat(clients).allMatch(client -> client.completed > 0);
+    assertThat(wastedNanos).isLessThan(usedNanos / 20);
+  }
+
+  @Test
+  void cancelledTasksEndFirstWhereverTheyWait() {
+    List<Client> low = sessions(100, 2, SECONDS, LOW);
+    time.advanceNanos(SECONDS);
+    sessions(12, 15, SECONDS, HIGH);
+    time.advanceNanos(SECONDS);
+    low.forEach(client -> client.cancelled = true);
+    scheduler.sweep();
+    time.advanceNanos(2 * SLICE_NANOS);
+    assertThat(low).allMatch(client -> client.completed == 1);
+  }
+
+  @Test
+  void thePaceLimitsOnlyLongStatementsBelowHighPriority() {
+    scheduler.setPacedSlots(1);
+    List<Client> paced = sessions(3, 1000, SECONDS, NORMAL);
+    time.advanceNanos(10 * SECONDS);
+    assertThat(ranNanos(paced)).isCloseTo(10.0 * SECONDS, withPercentage(5));
+    Client high = new Client(3, SECONDS).at(HIGH).start();
+    time.advanceNanos(1010 * MILLIS);
+    assertThat(high.completed).isEqualTo(1);
+  }
+
+  /** Floods of every kind and priority, beside each other. Every client must keep completing. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  void nothingStarves(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Client> clients = new ArrayList<>();
+    for (int flow = random.nextInt(3, 7); flow > 0; flow--) {
+      Priority priority = Priority.values()[random.nextInt(3)];
+      double weight = 1.0 / random.nextInt(1, 3);
+      for (int i = random.nextInt(1, priority == LOW ? 6 : 60); i > 0; i--) {
+        Client client =
+            switch (random.nextInt(4)) {
+              case 0 -> new Client(1, random.nextLong(500 * MICROS, 8 * MILLIS)).lookups();
+              case 1 -> new Client(random.nextInt(1, 5), random.nextLong(500 * MICROS, MILLIS));
+              default -> new Client(random.nextInt(1, 3), random.nextLong(MILLIS, 60 * MILLIS));
+            };
+        client.at(priority).in("group" + flow, weight).holding(random.nextLong(QUOTA / 16));
+        clients.add(client.start());
+      }
+    }
+    for (int round = 1; round <= 2; round++) {
+      int wanted = round;
+      for (int second = 0; clients.stream().anyMatch(c -> c.completed < wanted); second++) {
+        assertThat(second).as("seconds for every client to complete").isLessThan(300);
+        time.advanceNanos(SECONDS);
+      }
+    }
+    assertThat(usedNanos).isGreaterThan(SLOTS * time.monotonicNanos() * 99 / 100);
+    assertThat(maxStarted).isLessThan(ReadScheduler.FULL_FLOWS * FLOW_PERMITS + 3 * SLOTS);
+  }
+}

@@ -1,0 +1,42 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.pool.TaskSpec;
+
+/**
+ * A fake pool that restarts reads as a full read pool does, each at another of its first
+ * checkpoints. Suspension needs no counterpart: a suspended read keeps its snapshot.
+ *
+ * <p>Any thread may submit tasks, but only one may run them.
+ */
+public abstract class RestartingPool implements TaskPool {
+  private static final int CHECKPOINTS_MAX = 7;
+
+  private int reads;
+
+  /** The checkpoints that the running task may still pass. */
+  private long remaining = Long.MAX_VALUE;
+
+  @Override
+  public final boolean offer(TaskSpec spec, Runnable task) {
+    return offer(spec.priority(), restartable(spec, task));
+  }
+
+  @Override
+  public final void resume(TaskSpec spec, Runnable task) {
+    resume(spec.priority(), restartable(spec, task));
+  }
+
+  private Runnable restartable(TaskSpec spec, Runnable task) {
+    return () -> {
+      remaining =
+          spec.kind() == TaskSpec.Kind.RESTARTED ? Long.MAX_VALUE : ++reads % CHECKPOINTS_MAX;
+      task.run();
+    };
+  }
+
+  @Override
+  public final boolean checkpoint(long nowNanos, long heldBytes) {
+    return remaining-- > 0;
+  }
+}
