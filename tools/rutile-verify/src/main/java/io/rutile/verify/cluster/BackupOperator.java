@@ -84,7 +84,8 @@ final class BackupOperator {
     this.source = source;
     this.world = source.world();
     this.judge = judge;
-    this.holdsBase = random.nextInt(4) > 0;
+    this.holdsBase = random.nextInt(4) > 0 || !source.coverage.hasRefusals();
+    this.stopped = !source.coverage.hasStreams();
     this.random = random;
     this.log = source.location(LOG_FOLDER);
     this.storedCheckpoint = storedCheckpoint;
@@ -92,9 +93,11 @@ final class BackupOperator {
 
   /** Starts the log backup and takes the first full backup. The cluster must be healthy. */
   void begin() {
-    long clusterId = source.runTool(0, (client, _) -> client.clusterId());
-    startTs =
-        source.runLogAdmin(admin -> admin.start(clusterId, log, CipherInfo.getDefaultInstance()));
+    if (!stopped) {
+      long clusterId = source.runTool(0, (client, _) -> client.clusterId());
+      startTs =
+          source.runLogAdmin(admin -> admin.start(clusterId, log, CipherInfo.getDefaultInstance()));
+    }
     backUp(false);
     require(
         !chains.isEmpty() || !source.layout.hasTransactions(),
@@ -110,13 +113,13 @@ final class BackupOperator {
             backUpRawKeys();
           }
         });
-    if (!source.layout.hasTransactions()) {
+    if (!source.layout.hasTransactions() || stopped) {
       return;
     }
     Runnable chore =
         switch (random.nextInt(8)) {
           case 0, 1 -> this::truncate;
-          case 2, 3 -> this::expireHolds;
+          case 2, 3 -> source.coverage.hasRefusals() ? this::expireHolds : this::truncate;
           case 4 -> this::stop;
           default -> () -> {};
         };
@@ -150,7 +153,7 @@ final class BackupOperator {
    * Backs up all transactional keys, unless the backup is refused or faults outlast the retries.
    */
   void backUp(boolean incremental) {
-    if (!source.layout.hasTransactions()) {
+    if (!source.layout.hasTransactions() || (incremental && !source.coverage.hasStreams())) {
       return;
     }
     List<Taken> backups = new ArrayList<>(incremental ? chains.getLast().backups() : List.of());

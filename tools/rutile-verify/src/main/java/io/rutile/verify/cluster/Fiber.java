@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,7 @@ final class Fiber {
   private long wakeNanos = Long.MAX_VALUE;
   private boolean over;
   private boolean abandoned;
+  private volatile boolean mayBlock;
   private @Nullable Throwable failure;
 
   /**
@@ -85,7 +87,7 @@ final class Fiber {
     try {
       int blocked = 0;
       while (!back.tryAcquire(1, TimeUnit.SECONDS)) {
-        blocked = thread.getState() == Thread.State.RUNNABLE ? 0 : blocked + 1;
+        blocked = mayBlock || thread.getState() == Thread.State.RUNNABLE ? 0 : blocked + 1;
         if (blocked > BLOCKED_SECONDS_MAX) {
           over = true;
           IllegalStateException stuck =
@@ -123,6 +125,19 @@ final class Fiber {
   static Fiber current() {
     return CURRENT.orElseThrow(
         () -> new IllegalStateException("a blocking call on a thread that must not block"));
+  }
+
+  /** Makes a call to a real server without yielding. The caller need not be a fiber. */
+  static <T> T blockOn(Supplier<T> call) {
+    if (!CURRENT.isBound()) {
+      return call.get();
+    }
+    CURRENT.get().mayBlock = true;
+    try {
+      return call.get();
+    } finally {
+      CURRENT.get().mayBlock = false;
+    }
   }
 
   /** Waits until the condition holds or the fiber's clock shows {@code untilNanos}. */

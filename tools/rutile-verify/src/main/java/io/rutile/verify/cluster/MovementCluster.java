@@ -55,7 +55,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
       Path directory,
       SimBucket bucket,
       Probes probes) {
-    super(layout, random, probes);
+    super(layout, Coverage.ALL, random, probes);
     this.bucket = bucket;
     stores = new MovementStore[size];
 

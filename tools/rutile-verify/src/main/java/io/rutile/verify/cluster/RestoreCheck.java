@@ -160,7 +160,7 @@ final class RestoreCheck {
 
   /** Returns false if the restore is refused. */
   private boolean restoreWithLog(Chain chain, long restoreTs) {
-    if (restoreTs <= chain.backupTs()) {
+    if (restoreTs <= chain.backupTs() || !target.coverage.hasStreams()) {
       return false;
     }
     try {
@@ -250,7 +250,7 @@ final class RestoreCheck {
     backups
         .rawBackup(table)
         .ifPresent(backup -> {
-          if (!target.layout.hasTransactions()) {
+          if (!target.layout.hasTransactions() && target.coverage.hasStreams()) {
             requireNoLogRestore(table, backup);
           }
           restore(target, List.of(backup), OptionalLong.empty(), random);

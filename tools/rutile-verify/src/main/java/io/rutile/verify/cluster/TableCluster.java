@@ -34,15 +34,17 @@ abstract class TableCluster {
   private static final long RETRY_NANOS = 300 * World.MILLI;
 
   final Layout layout;
+  final Coverage coverage;
   final SimGarbage garbage;
 
   /** Unsafe recovery can bring back locks that then commit below a resolved ts. */
   boolean hasLostStores;
 
-  TableCluster(Layout layout, SplittableRandom random, Probes probes) {
+  TableCluster(Layout layout, Coverage coverage, SplittableRandom random, Probes probes) {
     this.layout = layout;
+    this.coverage = coverage;
     garbage = new SimGarbage(random.split(), probes);
-    if (random.nextBoolean()) {
+    if (random.nextBoolean() && coverage.hasRefusals()) {
       garbage.enableRetention();
     }
   }

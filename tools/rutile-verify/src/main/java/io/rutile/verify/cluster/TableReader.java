@@ -103,7 +103,9 @@ final class TableReader {
   /** Reads a table, skipping regions that time out. */
   private void read(View view, Table table, long readTs) {
     if (table.raw() && (view == View.QUERY || view == View.CACHED_QUERY)) {
-      queryRawKeys(view, table, readTs);
+      if (cluster.coverage.hasRefusals()) {
+        queryRawKeys(view, table, readTs);
+      }
       return;
     }
     boolean held = readTs >= cluster.garbage.safePoint();

@@ -99,7 +99,7 @@ final class TableWatchers {
     private final List<String> tableKeys;
 
     /** The client does not hold GC back, but its application may. */
-    private final boolean holdsGc = random.nextInt(4) > 0;
+    private final boolean holdsGc = random.nextInt(4) > 0 || !cluster.coverage.hasRefusals();
 
     private @Nullable RangeWatch watch;
     private SequencedSet<Delivery> delivered = new LinkedHashSet<>();

@@ -75,6 +75,19 @@ final class TableWorkload {
                   }));
     }
     firstTs = world.timestamp();
+    if (source.coverage.hasStreams()) {
+      startStreams(phase);
+    }
+    startWriters(phase);
+    reader.start(phase);
+  }
+
+  /** Starts one more reader. */
+  void startReader(Phase phase) {
+    reader.start(phase);
+  }
+
+  private void startStreams(Phase phase) {
     if (layout.hasTransactions()) {
       feeds.add(startFeed(KvAPI.TiDB, world.timestamp(), phase));
     }
@@ -82,15 +95,13 @@ final class TableWorkload {
       feeds.add(startFeed(KvAPI.RawKV, world.timestamp(), phase));
     }
     watchers.start();
-    startWriters(phase);
-    reader.start(phase);
   }
 
   /** Starts backups, changes of whole tables, and GC. The cluster must be healthy. */
   void startOperators(Phase phase) {
     source.run("the first backup", _ -> backups.begin());
     backups.start(phase);
-    if (layout.hasTransactions()) {
+    if (layout.hasTransactions() && source.coverage.hasTableChanges()) {
       admin.start(phase);
     }
     source.garbage.startKeeper(world, writers, random.split(), phase);
@@ -181,6 +192,9 @@ final class TableWorkload {
 
   /** Requests the views that the cluster must refuse. */
   void checkRefusals() {
+    if (!source.coverage.hasRefusals()) {
+      return;
+    }
     source.run(
         "the last backups",
         _ -> {

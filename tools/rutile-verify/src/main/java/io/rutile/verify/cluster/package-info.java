@@ -7,7 +7,7 @@
  * <p>{@link io.rutile.verify.cluster.ClusterSim} checks replication and transactions, {@link
  * io.rutile.verify.cluster.TwoSitesSim} replication between two data centers, and {@link
  * io.rutile.verify.cluster.DataMovementSim} every combination of a way to change data and a way to
- * read it.
+ * read it. {@link io.rutile.verify.cluster.ProcessTables} runs the same clients on real servers.
  */
 @NullMarked
 package io.rutile.verify.cluster;

@@ -62,7 +62,7 @@ final class PairsReference {
   static String page() {
     return "Each way to change data can be combined with each way to see it, and shows exactly what"
         + " was committed, except as listed here. A [simulation](../internals/verification.md#data-movement)"
-        + " checks all "
+        + " and a [test of real processes](../internals/verification.md#the-swarm-test) check all "
         + PairTable.pairs().size()
         + " pairs.\n\n- **Changes:** "
         + titles(EnumSet.allOf(Change.class), Change::title)

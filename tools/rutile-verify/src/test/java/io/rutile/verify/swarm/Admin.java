@@ -3,6 +3,7 @@ package io.rutile.verify.swarm;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.client.pd.PdException;
 import io.rutile.proto.debugpb.CompactRequest;
 import io.rutile.proto.debugpb.DB;
 import io.rutile.proto.debugpb.DebugGrpc;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -29,7 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Thread-safe.
  */
 final class Admin implements AutoCloseable {
-  static final int REPLICAS = 3;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Longer than for PD, since there is no other member to try. */
@@ -72,14 +74,26 @@ final class Admin implements AutoCloseable {
 
   /** After a failure, the next request goes to another member. */
   Optional<String> pd(String method, String path, Map<String, ?> body) {
+    return sendToPd(method, "/pd/api/v1/" + path, body.isEmpty() ? null : body);
+  }
+
+  /** Sends a tool's request, which fails with a transient error unless PD accepts it. */
+  void requirePd(String method, String path, @Nullable Object body) {
+    if (sendToPd(method, path, body).isEmpty()) {
+      throw new PdException(
+          PdException.Kind.UNAVAILABLE, "PD did not accept " + method + " " + path);
+    }
+  }
+
+  private Optional<String> sendToPd(String method, String path, @Nullable Object body) {
     List<Server> members = cluster.memberPds();
     int member = preferredPd % members.size();
     Optional<String> response =
         send(
             members.get(member).port,
             method,
-            "/pd/api/v1/" + path,
-            body.isEmpty() ? "" : JsonMapper.shared().writeValueAsString(body));
+            path,
+            body == null ? "" : JsonMapper.shared().writeValueAsString(body));
     if (response.isEmpty()) {
       preferredPd = member + 1;
     }
@@ -151,13 +165,16 @@ final class Admin implements AutoCloseable {
 
   /** Full readiness can take minutes on a store that has returned with removed replicas. */
   private boolean isServing(Server store) {
+    if (store.isTikv) {
+      return status(store, "GET", "/status").isPresent();
+    }
     JsonNode checks = readiness(store);
     return checks.path("store_serving").asBoolean(false)
         && checks.path("store_healthy").asBoolean(true);
   }
 
   boolean isIntact(Server store) {
-    return readiness(store).path("data_intact").asBoolean(false);
+    return store.isTikv || readiness(store).path("data_intact").asBoolean(false);
   }
 
   private JsonNode readiness(Server store) {

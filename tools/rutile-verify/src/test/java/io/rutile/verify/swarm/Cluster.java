@@ -53,13 +53,13 @@ final class Cluster implements AutoCloseable {
     Files.writeString(
         directory.resolve("tikv.toml"),
         Setting.storeConfig(plan.settings(), masterKey)
-            + plan.api().config()
-            + security.config("ca-path")
+            + sharedConfig()
             + environment.extraConfig()
             + "\n");
     Files.writeString(
         directory.resolve("pd.toml"),
         "schedule.max-merge-region-size = 0\nschedule.patrol-region-interval = \"100ms\"\n"
+            + plan.topology().pdConfig()
             + security.config("cacert-path"));
     ServerJvm jvm = Setting.jvm(plan.settings());
     long joining = plan.events().filter(event -> event.kind().addsPd()).count();
@@ -67,17 +67,23 @@ final class Cluster implements AutoCloseable {
       pds.add(new Server(directory.resolve("pd-" + i), true, this::pdArguments, jvm));
       pds.getLast().member = i < plan.pds();
     }
-    long added = plan.events().filter(event -> event.kind() == Plan.Kind.SCALE_OUT).count();
-    for (int i = 0; i < plan.stores() + added; i++) {
+    if (plan.hasTikv()) {
+      Files.writeString(
+          directory.resolve("peer.toml"), Setting.tikvConfig(plan.settings()) + sharedConfig());
+    }
+    for (int i = 0; i < plan.stores() + plan.addedStores(); i++) {
       stores.add(new Server(directory.resolve("store-" + i), false, this::storeArguments, jvm));
       stores.getLast().member = i < plan.stores();
+      stores.getLast().isTikv = plan.tikvStores().contains(i);
     }
     for (Server server : all()) {
       server.launcher =
-          environment
-              .previous()
-              .filter(_ -> server.member && plan.has(Plan.Kind.UPGRADE))
-              .or(environment::launcher);
+          server.isTikv
+              ? environment.tikv()
+              : environment
+                  .previous()
+                  .filter(_ -> server.member && plan.has(Plan.Kind.UPGRADE))
+                  .or(environment::launcher);
       server.addProxy(links, this::ownerOf);
       if (server.isPd) {
         server.addPeerProxy(links, this::ownerOf);
@@ -93,13 +99,30 @@ final class Cluster implements AutoCloseable {
     }
   }
 
+  /** The settings on which Rutile's and TiKV's stores must agree. */
+  private String sharedConfig() {
+    // The scrub does not compare replicas with TiKV's. The raw method does, but needs replicas that
+    // neither GC nor TTLs compact.
+    boolean compares =
+        plan.hasTikv() && plan.api() == Api.V1 && !plan.loads().contains(Plan.Load.TABLES);
+    return plan.api().config()
+        + security.config("ca-path")
+        + (compares ? Setting.CONSISTENCY_CHECKS : "");
+  }
+
   private List<String> pdArguments(Server server) {
     return server.pdCommand(
         directory.resolve("pd.toml"), pds.subList(0, plan.pds()), security::url);
   }
 
   private List<String> storeArguments(Server server) {
-    return server.storeCommand(directory.resolve("tikv.toml"), pdEndpoints());
+    Path config = directory.resolve(server.isTikv ? "peer.toml" : "tikv.toml");
+    List<String> command = new ArrayList<>(server.storeCommand(config, pdEndpoints()));
+    if (server.isTikv) {
+      command.removeFirst(); // TiKV's binary has no subcommands.
+    }
+    command.addAll(plan.topology().storeFlags(stores.indexOf(server)));
+    return command;
   }
 
   /**

@@ -13,11 +13,13 @@ import java.util.Optional;
  *
  * @param launcher runs the servers in place of this build
  * @param previous the release that an upgrade starts from
+ * @param tikv TiKV's {@code tikv-server}, with which odd seeds migrate from TiKV and back
  * @param extraConfig a line of TOML for every store
  */
 record Environment(
     Optional<Path> launcher,
     Optional<Path> previous,
+    Optional<Path> tikv,
     Optional<String> whyNoLoopDisks,
     String extraConfig) {
   static Environment detect() throws IOException {
@@ -27,6 +29,7 @@ record Environment(
     return new Environment(
         path("rutile.launcher"),
         path("rutile.previous"),
+        path("rutile.tikv"),
         whyNoLoopDisks,
         System.getProperty("rutile.config", ""));
   }
@@ -64,6 +67,7 @@ record Environment(
         + seed
         + launcher.map(path -> " -Drutile.launcher=" + path).orElse("")
         + previous.map(path -> " -Drutile.previous=" + path).orElse("")
+        + tikv.map(path -> " -Drutile.tikv=" + path).orElse("")
         + (extraConfig.isEmpty() ? "" : " '-Drutile.config=" + extraConfig + "'");
   }
 }

@@ -52,8 +52,9 @@ final class Faults {
       case ADDRESS_SWAP ->
           Fault.of(this::swapAddresses, () -> victims.forEach(server -> server.resolveTo(server)));
       case STALLED_CLIENT -> new StalledClient(bed, victim);
-      case SCALE_OUT -> Fault.of(this::scaleOut, () -> {});
-      case SCALE_IN -> scaleIn();
+      case SCALE_OUT -> Fault.of(() -> scaleOut(victim), () -> {});
+      case SCALE_IN -> scaleIn(victim);
+      case MIGRATE -> migrate();
       case OLD_MEMBER -> Fault.of(this::replaceWhileDown, this::start);
       case PD_ADD, PD_REMOVE, PD_REPLACE -> new PdMembership(bed, kind, victims, random);
       case MISSING_MOUNT -> new MissingMount(bed, victim, random);
@@ -143,18 +144,55 @@ final class Faults {
     victims.forEach(server -> server.proxies.forEach(ChaosProxy::dropConnections));
   }
 
-  private void scaleOut() {
-    victim.member = true;
-    victim.start();
+  private static void scaleOut(Server store) {
+    store.member = true;
+    store.start();
   }
 
-  private Fault scaleIn() {
-    long id = bed.admin().idOf(victim).orElseThrow();
+  /** Starts the new stores and removes the old ones, as the migration guide says. */
+  private Fault migrate() {
+    int count = victims.size() / 2;
+    List<Fault> removals = victims.subList(0, count).stream().map(this::scaleIn).toList();
+    List<Server> joining = victims.subList(count, victims.size());
+    return new Fault() {
+      @Override
+      public void inject() throws IOException {
+        for (Server store : joining) {
+          // A store refuses to join while no TiKV store responds. Its service manager restarts it.
+          store.exitPolicy =
+              log -> {
+                boolean restarts =
+                    log.contains("failed to read the configuration of any TiKV store");
+                if (restarts) {
+                  store.start();
+                }
+                return restarts;
+              };
+          scaleOut(store);
+        }
+        for (Fault removal : removals) {
+          removal.inject();
+        }
+      }
+
+      @Override
+      public boolean finish() throws IOException {
+        boolean finished = true;
+        for (Fault removal : removals) {
+          finished &= removal.finish();
+        }
+        return finished;
+      }
+    };
+  }
+
+  private Fault scaleIn(Server store) {
+    long id = bed.admin().idOf(store).orElseThrow();
     String path = "store/" + id;
     return new Fault() {
       @Override
       public void inject() {
-        victim.exitPolicy =
+        store.exitPolicy =
             log ->
                 Server.exitReason(log)
                     .filter(reason -> reason.matches("(?i).*(tombstone|removed).*"))
@@ -169,8 +207,8 @@ final class Faults {
           bed.admin().pd("DELETE", path, Map.of());
           return false;
         }
-        victim.member = false;
-        victim.kill();
+        store.member = false;
+        store.kill();
         return true;
       }
     };

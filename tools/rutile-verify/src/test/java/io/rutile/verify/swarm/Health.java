@@ -12,7 +12,6 @@ import io.rutile.verify.workload.Keys;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,11 +31,13 @@ final class Health {
   private final Testbed bed;
   private final Admin admin;
   private final Supervisor supervisor;
+  private final Topology topology;
   private int probes;
 
   Health(Testbed bed) {
     this.bed = bed;
     admin = bed.admin();
+    topology = bed.plan().topology();
     supervisor = bed.supervisor();
   }
 
@@ -68,8 +69,8 @@ final class Health {
   private boolean mayLackMajority(byte[] key, Set<Server> impaired) {
     return bed.regionOf(key)
         .map(info -> !hasSoundMajority(info.region(), impaired))
-        .orElseGet(
-            () -> 2 * impaired.stream().filter(server -> !server.isPd).count() > Admin.REPLICAS);
+        .orElseGet(() ->
+            2 * impaired.stream().filter(server -> !server.isPd).count() >= topology.voters());
   }
 
   private static boolean succeedsSoon(CompletableFuture<?> write) {
@@ -116,7 +117,8 @@ final class Health {
               .filter(peer -> peer.getRole() != PeerRole.Learner)
               .toList();
       List<Server> stores = voters.stream().flatMap(peer -> admin.storeOf(peer).stream()).toList();
-      if (voters.size() < Admin.REPLICAS && !Collections.disjoint(stores, dead)) {
+      if (voters.size() < topology.voters()
+          && 2 * stores.stream().filter(dead::contains).count() >= voters.size()) {
         throw new AssertionError(
             "region "
                 + info.region().getId()
@@ -177,13 +179,14 @@ final class Health {
     for (RegionInfo info : regions) {
       Region region = info.region();
       if (info.leader() == null
-          || region.getPeersCount() - count(region, PeerRole.Learner) < Admin.REPLICAS
+          || region.getPeersCount() - count(region, PeerRole.Learner) < topology.voters()
           || !region.getPeersList().stream().allMatch(peer -> ids.contains(peer.getStoreId()))) {
         // A replica move cannot explain this state.
         seenWhole.remove(region.getId());
       } else if (info.pendingPeers().isEmpty()
-          && count(region, PeerRole.Voter) == Admin.REPLICAS
-          && region.getPeersCount() == Admin.REPLICAS) {
+          && count(region, PeerRole.Voter) == topology.voters()
+          && count(region, PeerRole.Learner) == topology.learners()
+          && region.getPeersCount() == topology.replicas()) {
         seenWhole.add(region.getId());
       }
       if (!seenWhole.contains(region.getId())) {

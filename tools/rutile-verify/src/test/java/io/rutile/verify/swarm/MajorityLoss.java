@@ -25,7 +25,8 @@ import tools.jackson.databind.JsonNode;
 /**
  * Permanently loses two or more stores at a random point of a split, merge or move, and runs {@code
  * pd-ctl unsafe remove-failed-stores}. That one command must show its plan, and restore every row
- * that a survivor had. With new stores, every region must then get three equal replicas.
+ * that a survivor had. With new stores, every region must then get all its replicas back, and they
+ * must be equal.
  *
  * <p>Such a loss may break transactions, so it follows the checks of the workloads and has its own
  * {@link Ledger}. Owned by: the test thread.
@@ -207,7 +208,8 @@ final class MajorityLoss {
 
   /** Starts empty stores at the addresses of lost ones. */
   private void refill() throws IOException {
-    for (Server store : lost.subList(0, Math.max(0, Admin.REPLICAS - survivors.size()))) {
+    for (Server store :
+        lost.subList(0, Math.max(0, bed.plan().topology().replicas() - survivors.size()))) {
       Files.move(store.data(), store.home.resolve("lost"));
       store.member = true;
       store.start();

@@ -1,5 +1,6 @@
 package io.rutile.verify.swarm;
 
+import io.rutile.verify.cluster.Coverage;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -10,17 +11,24 @@ import java.util.stream.Stream;
 /**
  * Everything that a seed decides. It does not depend on the machine, but the timing of a run does.
  *
+ * @param tikvStores the stores that run TiKV, including those that join later
+ * @param coverage what the {@link Tables} may do
  * @param rounds the cluster recovers completely after each
+ * @param destroysTable whether one of the {@link Tables} is destroyed after the last round
  * @param loss ends the run, once the workloads have been verified
  */
 record Plan(
     long seed,
     int stores,
     int pds,
+    Topology topology,
+    Set<Integer> tikvStores,
+    Coverage coverage,
     Api api,
     Set<Setting> settings,
     Set<Load> loads,
     List<List<Step>> rounds,
+    boolean destroysTable,
     Optional<Loss> loss) {
   enum Load {
     REGISTERS,
@@ -38,6 +46,7 @@ record Plan(
     GC,
     CDC,
     LOG_BACKUP,
+    TABLES,
     REGION_CHURN;
 
     boolean isRaw() {
@@ -69,7 +78,9 @@ record Plan(
     MISSING_MOUNT,
     BAD_BLOCK,
     CORRUPT_FILE,
-    UPGRADE;
+    UPGRADE,
+    /** Replaces the first half of its stores with the second half. */
+    MIGRATE;
 
     boolean needsLoopDisk() {
       return EnumSet.range(POWER_CUT, FULL_DISK).contains(this);
@@ -141,6 +152,22 @@ record Plan(
     return rounds.stream().flatMap(List::stream).filter(Step::injects).map(Step::event);
   }
 
+  /** The number of stores that join during the run. */
+  int addedStores() {
+    return events()
+        .mapToInt(event ->
+            switch (event.kind()) {
+              case SCALE_OUT -> 1;
+              case MIGRATE -> event.stores().size() / 2;
+              default -> 0;
+            })
+        .sum();
+  }
+
+  boolean hasTikv() {
+    return !tikvStores.isEmpty();
+  }
+
   boolean has(Kind kind) {
     return events().anyMatch(event -> event.kind() == kind);
   }
@@ -152,9 +179,12 @@ record Plan(
 
   @Override
   public String toString() {
-    return "seed %d: %d stores, %d PD, API %s\n  settings %s\n  workloads %s"
-            .formatted(seed, stores, pds, api, settings, loads)
+    return "seed %d: %d stores, %d PD, API %s\n  regions of %s\n  settings %s\n  workloads %s"
+            .formatted(seed, stores, pds, api, topology, settings, loads)
+        + (hasTikv() ? "\n  TiKV on stores " + tikvStores : "")
+        + (hasTikv() && loads.contains(Load.TABLES) ? ", tables with " + coverage : "")
         + rounds.stream().map(round -> "\n  round " + round).collect(Collectors.joining())
+        + (destroysTable ? "\n  a table is destroyed" : "")
         + loss.map(lost -> "\n  loss of " + lost).orElse("");
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.verify.swarm;
 
+import io.rutile.verify.cluster.Coverage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -18,12 +20,33 @@ import java.util.stream.Stream;
 final class Planner {
 
   private static final int MIN_STORES = 3;
-  private static final int MAX_STORES = 5;
+  private static final int MAX_SPARE_STORES = 2;
+  private static final int MAX_STORES = 9;
+
+  /**
+   * The loads that can share a cluster with the tables, which run their own GC and log backup. The
+   * others read old versions, or make bulk changes that the model of the tables does not have.
+   */
+  private static final Set<Plan.Load> BESIDE_TABLES =
+      EnumSet.of(Plan.Load.ONE_PHASE, Plan.Load.LONG_VALUES, Plan.Load.LARGE_TRANSACTIONS);
+
+  /** The faults that a TiKV store must survive too. The others test Rutile's own repairs. */
+  private static final List<Plan.Kind> MIGRATION_FAULTS =
+      List.of(
+          Plan.Kind.KILL,
+          Plan.Kind.STOP,
+          Plan.Kind.PAUSE,
+          Plan.Kind.POWER_CUT,
+          Plan.Kind.SLOW_DISK,
+          Plan.Kind.HUNG_DISK,
+          Plan.Kind.PARTITION,
+          Plan.Kind.PD_REPLACE);
 
   private final SplittableRandom random;
   private final Set<Setting> settings = EnumSet.noneOf(Setting.class);
   private final List<Integer> members = new ArrayList<>();
   private final Api api;
+  private final Topology topology;
   private int pds;
 
   /** PD's membership changes at most once, so that every store knows a member that stays. */
@@ -36,17 +59,113 @@ final class Planner {
 
   private boolean pdFree;
 
-  private Planner(long seed) {
+  private Planner(long seed, boolean migrates) {
     random = new SplittableRandom(seed);
     api = pick(List.of(Api.V1, Api.V1, Api.V1, Api.V1TTL, Api.V2, Api.V2));
     pds = chance(35) ? 3 : 1;
-    nextStore = pick(List.of(3, 3, 3, 4, 4, 5));
+    // A migration runs up to twice as many stores at once.
+    topology =
+        migrates
+            ? new Topology(3, chance(20) ? 1 : 0, pick(List.of(1, 3)), chance(75))
+            : topology();
+    int spares = migrates ? 0 : pick(List.of(0, 0, 0, 1, 1, MAX_SPARE_STORES));
+    nextStore = Math.min(maxStores(), minStores() + spares);
     IntStream.range(0, nextStore).forEach(members::add);
     Stream.of(Setting.values()).filter(setting -> chance(setting.percent)).forEach(settings::add);
   }
 
+  private Topology topology() {
+    int voters = pick(List.of(1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 6, 7));
+    int learners = Math.min(pick(List.of(0, 0, 0, 1, 1, 2)), MAX_STORES - 1 - voters);
+    return new Topology(voters, learners, pick(List.of(1, 1, 2, 3, 3)), chance(75));
+  }
+
+  private int minStores() {
+    return Math.max(MIN_STORES, topology.replicas());
+  }
+
+  private int maxStores() {
+    return Math.min(MAX_STORES, minStores() + MAX_SPARE_STORES);
+  }
+
   static Plan draw(long seed) {
-    return new Planner(seed).plan(seed);
+    return new Planner(seed, false).plan(seed);
+  }
+
+  /** Draws a plan that starts on TiKV's stores, moves to Rutile's in two rounds, and moves back. */
+  static Plan drawMigration(long seed) {
+    return new Planner(seed, true).migration(seed);
+  }
+
+  private Plan migration(long seed) {
+    int firstStores = members.size();
+    int firstPds = pds;
+    // A migration refuses encryption at rest.
+    settings.remove(Setting.ENCRYPTION);
+    Set<Plan.Load> loads = loadsWithTikv();
+    Coverage coverage = api == Api.V1TTL || chance(40) ? Coverage.TABLE_CHANGES : Coverage.STREAMS;
+    boolean hasTables = loads.contains(Plan.Load.TABLES);
+    Set<Integer> tikv = new TreeSet<>(members);
+    List<List<Plan.Step>> rounds = new ArrayList<>();
+    rounds.add(replaceOldest(random.nextInt(1, firstStores)));
+    rounds.add(replaceOldest((int) members.stream().filter(tikv::contains).count()));
+    // Without TiDB, only a Rutile store advances a log backup's checkpoint.
+    boolean hasLog =
+        loads.contains(Plan.Load.LOG_BACKUP) || (hasTables && coverage == Coverage.STREAMS);
+    int returning = hasLog ? firstStores - 1 : firstStores;
+    IntStream.range(nextStore, nextStore + returning).forEach(tikv::add);
+    rounds.add(replaceOldest(returning));
+    boolean destroysTable =
+        hasTables && coverage == Coverage.TABLE_CHANGES && api != Api.V1TTL && chance(70);
+    return new Plan(
+        seed,
+        firstStores,
+        firstPds,
+        topology,
+        tikv,
+        coverage,
+        api,
+        settings,
+        loads,
+        rounds,
+        destroysTable,
+        Optional.empty());
+  }
+
+  /**
+   * TiKV ignores {@code gc.retention}, and its API V1 is for raw or transactional keys, not both.
+   */
+  private Set<Plan.Load> loadsWithTikv() {
+    Set<Plan.Load> loads = loads();
+    loads.remove(Plan.Load.GC);
+    if (api == Api.V1 && loads.stream().anyMatch(Plan.Load::isRaw)) {
+      loads.removeIf(Plan.Load::isTransactional);
+    }
+    return loads;
+  }
+
+  /** A round that replaces the oldest stores, beside one or two faults. */
+  private List<Plan.Step> replaceOldest(int count) {
+    startRound();
+    List<Plan.Event> events = new ArrayList<>();
+    for (int faults = random.nextInt(1, 3); events.size() < faults; ) {
+      fault(pick(MIGRATION_FAULTS)).ifPresent(events::add);
+    }
+    List<Integer> stores = new ArrayList<>(members.subList(0, count));
+    members.removeAll(stores);
+    for (int i = 0; i < count; i++) {
+      members.add(nextStore);
+      stores.add(nextStore++);
+    }
+    events.add(event(Plan.Kind.MIGRATE, stores, List.of()));
+    return overlap(events);
+  }
+
+  private void startRound() {
+    free.clear();
+    free.addAll(members);
+    Collections.shuffle(free, random);
+    pdFree = true;
   }
 
   private Plan plan(long seed) {
@@ -56,27 +175,36 @@ final class Planner {
     if (loads.contains(Plan.Load.AGED_ROWS) || loads.contains(Plan.Load.AGED_RAW)) {
       settings.addAll(List.of(Setting.TINY_MEMTABLES, Setting.TINY_LEVELS));
     }
-    // A loss takes about as long as two rounds.
-    boolean loses = chance(20);
-    List<List<Plan.Step>> rounds = rounds(loses ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
+    boolean hasTables = loads.contains(Plan.Load.TABLES);
+    boolean loses = chance(hasTables ? 30 : 20);
+    // A loss takes about as long as two rounds, and so do the final checks of the tables.
+    List<List<Plan.Step>> rounds = rounds(loses || hasTables ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
     return new Plan(
         seed,
         firstStores,
         firstPds,
+        topology,
+        Set.of(),
+        Coverage.ALL,
         api,
         settings,
         loads,
         rounds,
+        hasTables && !loses && api != Api.V1TTL && chance(70),
         loses ? Optional.of(loss()) : Optional.empty());
   }
 
   private Plan.Loss loss() {
     Collections.shuffle(members, random);
-    List<Integer> lost = List.copyOf(members.subList(0, random.nextInt(2, members.size())));
+    List<Integer> lost =
+        List.copyOf(
+            members.subList(
+                0,
+                random.nextInt(Math.max(2, Math.ceilDiv(topology.voters(), 2)), members.size())));
     Optional<Integer> lagging = Optional.of(members.getLast()).filter(_ -> chance(40));
     RegionChurn.Change during =
         pick(List.of(RegionChurn.Change.SPLIT, RegionChurn.Change.MERGE, RegionChurn.Change.MOVE));
-    if (members.size() == MIN_STORES && during != RegionChurn.Change.SPLIT) {
+    if (members.size() == topology.replicas() && during != RegionChurn.Change.SPLIT) {
       // A move needs a spare store, and a merge needs all of its peers to be up.
       during = lagging.isPresent() ? RegionChurn.Change.SPLIT : RegionChurn.Change.MERGE;
     }
@@ -90,6 +218,7 @@ final class Planner {
     while (loads.stream().noneMatch(raw ? Plan.Load::isRaw : Plan.Load::isTransactional)) {
       loads.clear();
       Stream.of(Plan.Load.values())
+          .filter(load -> load != Plan.Load.TABLES)
           .filter(load -> (raw || !load.isRaw()) && chance(percent))
           .forEach(loads::add);
     }
@@ -106,11 +235,23 @@ final class Planner {
     keepOne(loads, List.of(Plan.Load.INGEST, Plan.Load.LOG_BACKUP));
     keepOne(loads, List.of(Plan.Load.LIST_APPEND, Plan.Load.GC));
     if (chance(50)) {
+      addTables(loads);
+    }
+    if (chance(loads.contains(Plan.Load.TABLES) ? 80 : 50)) {
       loads.add(Plan.Load.REGION_CHURN);
     }
     return loads.stream().anyMatch(load -> load.isRaw() || load.isTransactional())
         ? loads
         : loads();
+  }
+
+  private void addTables(Set<Plan.Load> loads) {
+    // In API V1, a feed of all keys cannot tell the raw keys of other loads from long values.
+    loads.removeIf(load -> load.isRaw() ? api == Api.V1 : !BESIDE_TABLES.contains(load));
+    if (loads.isEmpty()) {
+      loads.add(Plan.Load.ONE_PHASE);
+    }
+    loads.add(Plan.Load.TABLES);
   }
 
   private void keepOne(Set<Plan.Load> loads, List<Plan.Load> rivals) {
@@ -123,12 +264,12 @@ final class Planner {
     List<List<Plan.Step>> rounds = new ArrayList<>();
 
     for (int round = 0; round < count; round++) {
-      free.clear();
-      free.addAll(members);
-      Collections.shuffle(free, random);
-      pdFree = true;
+      startRound();
       rounds.add(
-          overlap(round == 0 && chance(20) ? upgrade() : faults(round == count - 1 && chance(65))));
+          overlap(
+              round == 0 && chance(20)
+                  ? upgrade()
+                  : faults(round == count - 1 && topology.toleratesLoss() && chance(65))));
     }
     return rounds;
   }
@@ -165,19 +306,22 @@ final class Planner {
       case KILL, POWER_CUT, PAUSE ->
           chance(25)
               ? onPd(kind, 1)
-              : chance(25) ? onAll(kind) : onStores(kind, chance(20) ? 2 : 1);
+              : chance(25)
+                  ? onAll(kind)
+                  : topology.zones() > 1 && chance(60) ? onZone(kind) : onMinority(kind);
       case STOP, SLOW_DISK, HUNG_DISK -> chance(20) ? onPd(kind, 1) : onStores(kind, 1);
       case FULL_DISK, MISSING_MOUNT -> onStores(kind, 1);
       case PARTITION -> pds > 1 && chance(30) ? onPd(kind, 1) : onAnyStore(kind);
       case STALLED_CLIENT -> onAnyStore(kind);
       case ADDRESS_SWAP -> pds > 1 && chance(40) ? onPd(kind, 2) : onStores(kind, 2);
-      case OLD_MEMBER -> members.size() > MIN_STORES ? onStores(kind, 1) : Optional.empty();
+      case OLD_MEMBER ->
+          members.size() > topology.replicas() ? onStores(kind, 1) : Optional.empty();
       case BAD_BLOCK -> onStores(kind, chance(40) ? 2 : 1);
       case CORRUPT_FILE -> pds > 2 && chance(50) ? onPd(kind, 1) : onStores(kind, 1);
       case PD_ADD, PD_REMOVE, PD_REPLACE -> changePds(kind);
       case SCALE_OUT -> scaleOut();
       case SCALE_IN -> scaleIn();
-      case UPGRADE -> throw new IllegalArgumentException("an upgrade has its own round");
+      case UPGRADE, MIGRATE -> throw new IllegalArgumentException(kind + " has its own rounds");
     };
   }
 
@@ -198,7 +342,7 @@ final class Planner {
   }
 
   private Optional<Plan.Event> scaleOut() {
-    if (members.size() == MAX_STORES) {
+    if (members.size() == maxStores()) {
       return Optional.empty();
     }
     members.add(nextStore);
@@ -207,7 +351,7 @@ final class Planner {
 
   private Optional<Plan.Event> scaleIn() {
     Optional<Plan.Event> event =
-        members.size() > MIN_STORES ? onStores(Plan.Kind.SCALE_IN, 1) : Optional.empty();
+        members.size() > minStores() ? onStores(Plan.Kind.SCALE_IN, 1) : Optional.empty();
     event.ifPresent(leaving -> members.removeAll(leaving.stores()));
     return event;
   }
@@ -216,6 +360,18 @@ final class Planner {
     return free.size() < count
         ? Optional.empty()
         : Optional.of(event(kind, takeStores(count), List.of()));
+  }
+
+  /** Mostly as many stores as a region can do without, and sometimes one more. */
+  private Optional<Plan.Event> onMinority(Plan.Kind kind) {
+    return onStores(kind, Math.max(1, (topology.voters() - 1) / 2) + (chance(20) ? 1 : 0));
+  }
+
+  private Optional<Plan.Event> onZone(Plan.Kind kind) {
+    int zone = random.nextInt(topology.zones());
+    List<Integer> stores = free.stream().filter(store -> topology.zoneOf(store) == zone).toList();
+    free.removeAll(stores);
+    return stores.isEmpty() ? Optional.empty() : Optional.of(event(kind, stores, List.of()));
   }
 
   private Optional<Plan.Event> onAnyStore(Plan.Kind kind) {

@@ -2,6 +2,8 @@ package io.rutile.verify.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -26,7 +28,12 @@ class PlannerTest {
     assertThat(plans.stream().flatMap(plan -> plan.settings().stream())).contains(Setting.values());
     assertThat(plans.stream().flatMap(plan -> plan.loads().stream())).contains(Plan.Load.values());
     assertThat(plans.stream().flatMap(Plan::events).map(Plan.Event::kind))
-        .contains(Plan.Kind.values());
+        .containsAll(EnumSet.complementOf(EnumSet.of(Plan.Kind.MIGRATE)));
+    List<Topology> topologies = plans.stream().map(Plan::topology).toList();
+    assertThat(topologies).map(Topology::voters).contains(1, 2, 3, 4, 5, 6, 7);
+    assertThat(topologies).map(Topology::learners).contains(0, 1, 2);
+    assertThat(topologies).map(Topology::zones).contains(1, 2, 3);
+    assertThat(topologies).map(Topology::jointConsensus).contains(true, false);
   }
 
   @Test
@@ -75,6 +82,26 @@ class PlannerTest {
           .hasSizeLessThan(2)
           .allMatch(event ->
               event.pds().isEmpty() || (plan.pds() == 3 && !plan.has(Plan.Kind.PD_REMOVE)));
+    }
+  }
+
+  @Test
+  void aMigrationLeavesTikvAndReturns() {
+    for (long seed = 0; seed < 100; seed++) {
+      Plan plan = Planner.drawMigration(seed);
+      Set<Integer> members = new HashSet<>(IntStream.range(0, plan.stores()).boxed().toList());
+      assertThat(members).as("%s", plan).isSubsetOf(plan.tikvStores());
+      List<Long> tikvCounts = new ArrayList<>();
+      for (Plan.Event event :
+          plan.events().filter(one -> one.kind() == Plan.Kind.MIGRATE).toList()) {
+        List<Integer> leaving = event.stores().subList(0, event.stores().size() / 2);
+        members.addAll(event.stores());
+        members.removeAll(leaving);
+        tikvCounts.add(members.stream().filter(plan.tikvStores()::contains).count());
+      }
+      assertThat(tikvCounts.get(0)).as("%s", plan).isBetween(1L, plan.stores() - 1L);
+      assertThat(tikvCounts.get(1)).as("%s", plan).isZero();
+      assertThat(tikvCounts.get(2)).as("%s", plan).isGreaterThanOrEqualTo(plan.stores() - 1L);
     }
   }
 }

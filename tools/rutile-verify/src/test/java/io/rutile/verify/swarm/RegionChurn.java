@@ -7,6 +7,7 @@ import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.verify.cluster.ProcessTables;
 import io.rutile.verify.workload.Keys;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Requests random splits, merges, leader transfers and replica moves. Owned by: one thread. */
 final class RegionChurn {
@@ -22,11 +24,19 @@ final class RegionChurn {
     SPLIT,
     MERGE,
     TRANSFER,
-    MOVE
+    MOVE,
+    /** Redraws all voters, which is one joint change if PD may make those. */
+    RECONFIGURE
   }
 
   private static final List<Change> MIX =
-      List.of(Change.SPLIT, Change.MERGE, Change.MERGE, Change.TRANSFER, Change.MOVE);
+      List.of(
+          Change.SPLIT,
+          Change.MERGE,
+          Change.MERGE,
+          Change.TRANSFER,
+          Change.MOVE,
+          Change.RECONFIGURE);
 
   private final Testbed bed;
   private final List<ByteString> splitKeys;
@@ -61,10 +71,17 @@ final class RegionChurn {
    * separate borders for raw and transactional keys.
    */
   static List<ByteString> borders(Plan plan) {
-    return plan.loads().stream()
-        .filter(load -> load.isRaw() || load.isTransactional())
-        .flatMap(load ->
-            Keys.SPLITS.stream().map(key -> plan.api().requestKey(load.isRaw(), Bytes.of(key))))
+    Stream<ByteString> ranges =
+        plan.loads().stream()
+            .filter(load -> load.isRaw() || load.isTransactional())
+            .flatMap(load ->
+                Keys.SPLITS.stream()
+                    .map(key -> plan.api().requestKey(load.isRaw(), Bytes.of(key))));
+    return Stream.concat(
+            ranges,
+            plan.loads().contains(Plan.Load.TABLES)
+                ? ProcessTables.BORDERS.stream()
+                : Stream.empty())
         .distinct()
         .toList();
   }
@@ -104,7 +121,28 @@ final class RegionChurn {
       case MOVE ->
           bed.admin().sparesFor(region).stream()
               .anyMatch(spare -> bed.admin().movePeer(region, store, spare));
+      case RECONFIGURE -> reconfigure(region);
     };
+  }
+
+  /** PD then adds the learners back. */
+  private boolean reconfigure(Region region) {
+    List<Long> stores =
+        new ArrayList<>(
+            bed.admin()
+                .idsOf(bed.cluster().memberStores().stream().filter(Server::isAlive).toList()));
+    Collections.shuffle(stores, random);
+    int voters = bed.plan().topology().voters();
+    return stores.size() >= voters
+        && bed.admin()
+            .addOperator(
+                Map.of(
+                    "name",
+                    "transfer-region",
+                    "region_id",
+                    region.getId(),
+                    "to_store_ids",
+                    stores.subList(0, voters)));
   }
 
   private boolean merge(Region left, Region right) {

@@ -35,7 +35,8 @@ final class Round {
           Plan.Kind.PD_ADD,
           Plan.Kind.PD_REMOVE,
           Plan.Kind.PD_REPLACE,
-          Plan.Kind.UPGRADE);
+          Plan.Kind.UPGRADE,
+          Plan.Kind.MIGRATE);
 
   private final Testbed bed;
   private final Health health;
@@ -83,6 +84,7 @@ final class Round {
       }
     }
     active.clear();
+    workloads.settling = true;
     health.awaitRecovery(this::finish);
     health.awaitService(Set.of());
     bed.supervisor().note("recovered");

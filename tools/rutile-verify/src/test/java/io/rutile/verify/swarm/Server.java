@@ -24,6 +24,9 @@ final class Server extends ServerProcess {
   Optional<LoopDisk> disk = Optional.empty();
   ExitPolicy exitPolicy = ExitPolicy.NEVER;
 
+  /** Whether it runs TiKV's binary. */
+  boolean isTikv;
+
   /** False before a server is added and after it is removed. */
   volatile boolean member = true;
 

@@ -4,6 +4,7 @@ import io.rutile.verify.process.ServerJvm;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A non-default store setting. Each seed draws a subset. */
 enum Setting {
@@ -98,6 +99,35 @@ enum Setting {
       log-backup.min-ts-interval = "500ms"
       """;
 
+  /** The same timers within TiKV's bounds, and less memory and fewer files than its defaults. */
+  private static final String TIKV =
+      """
+      memory-usage-limit = "2GB"
+      storage.reserve-space = "0MB"
+      storage.reserve-raft-space = "0MB"
+      storage.block-cache.capacity = "64MB"
+      raftstore.capacity = "100GB"
+      raftstore.raft-base-tick-interval = "100ms"
+      raftstore.raft-store-max-leader-lease = "900ms"
+      raftstore.pd-heartbeat-tick-interval = "2s"
+      raftstore.pd-store-heartbeat-tick-interval = "1s"
+      raftstore.peer-stale-state-check-interval = "10s"
+      raftstore.abnormal-leader-missing-duration = "20s"
+      raftstore.max-leader-missing-duration = "30s"
+      resolved-ts.advance-ts-interval = "1s"
+      log-backup.max-flush-interval = "10s"
+      log-backup.min-ts-interval = "1s"
+      rocksdb.max-open-files = 1000
+      raftdb.max-open-files = 100
+      """;
+
+  /** A store of either kind exits if one of its replicas differs from the leader. */
+  static final String CONSISTENCY_CHECKS =
+      """
+      raftstore.consistency-check-interval = "2s"
+      coprocessor.consistency-check-method = "raw"
+      """;
+
   /** The percentage of seeds that draw this setting. */
   final int percent;
 
@@ -118,6 +148,14 @@ enum Setting {
             .map(setting -> setting.toml + "\n")
             .collect(Collectors.joining())
             .replace("MASTER_KEY", masterKey.toString());
+  }
+
+  /** Of the drawn settings, TiKV gets those that make it split, send snapshots and compact. */
+  static String tikvConfig(Set<Setting> drawn) {
+    return Stream.of(TINY_MEMTABLES, TINY_REGIONS, TINY_LOGS, NO_HIBERNATION)
+        .filter(drawn::contains)
+        .map(setting -> setting.toml + "\n")
+        .collect(Collectors.joining("", TIKV, ""));
   }
 
   static ServerJvm jvm(Set<Setting> drawn) {

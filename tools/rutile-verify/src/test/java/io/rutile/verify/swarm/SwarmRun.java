@@ -1,5 +1,6 @@
 package io.rutile.verify.swarm;
 
+import io.rutile.verify.pairs.PairCounts;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -7,13 +8,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /** Runs one plan, from empty directories to the verdict. */
 final class SwarmRun {
   private SwarmRun() {}
 
-  static void run(Plan plan, Environment environment, Path directory) throws IOException {
+  /** Returns the pairs of a change and a view that the run has reached. */
+  static PairCounts run(Plan plan, Environment environment, Path directory) throws IOException {
     try (Cluster cluster = new Cluster(plan, directory);
         Admin admin = new Admin(cluster)) {
       Supervisor supervisor = new Supervisor(cluster, directory.resolve("journal.txt"));
@@ -29,7 +32,8 @@ final class SwarmRun {
       supervisor.await(
           "the stores serve", () -> cluster.memberStores().stream().allMatch(admin::isReady));
       try (Connections connections = cluster.connect()) {
-        play(new Testbed(plan, directory, cluster, admin, supervisor, connections), environment);
+        return play(
+            new Testbed(plan, directory, cluster, admin, supervisor, connections), environment);
       } catch (AssertionError | RuntimeException e) {
         saveState(cluster, admin, directory.resolve("state.txt"));
         throw e;
@@ -37,13 +41,19 @@ final class SwarmRun {
     }
   }
 
-  private static void play(Testbed bed, Environment environment) throws IOException {
+  private static PairCounts play(Testbed bed, Environment environment) throws IOException {
     Supervisor supervisor = bed.supervisor();
     Health health = new Health(bed);
     // PD would otherwise pace new peers, which only makes a run longer.
     supervisor.await(
         "the store limits are lifted",
         () -> bed.admin().pd("POST", "stores/limit", Map.of("rate", 6000)).isPresent());
+    Topology topology = bed.plan().topology();
+    if (topology.learners() > 0) {
+      supervisor.await(
+          "learners are placed",
+          () -> bed.admin().pd("POST", "config/rule", topology.learnerRule()).isPresent());
+    }
     health.awaitRecovery(() -> true);
     supervisor.await(
         "the first regions are split",
@@ -57,7 +67,8 @@ final class SwarmRun {
       for (List<Plan.Step> steps : bed.plan().rounds()) {
         rounds.add(new Round(bed, health, environment, steps));
         rounds.getLast().play(workloads);
-        if (rounds.size() == bed.plan().rounds().size()) {
+        // A scrub does not compare replicas with TiKV's.
+        if (rounds.size() == bed.plan().rounds().size() && !bed.plan().hasTikv()) {
           health.awaitCleanScrub(rounds.getLast()::finish);
         }
         workloads.awaitProgress();
@@ -65,11 +76,29 @@ final class SwarmRun {
       workloads.verify();
 
       supervisor.note("verified " + workloads.progress());
+      PairCounts pairs = finish(bed, health, workloads.tables());
+      health.checkLogs(rounds.getLast().corrupted());
+      return pairs;
     }
-    if (bed.plan().loss().isPresent()) {
-      new MajorityLoss(bed, health, bed.plan().loss().get()).play();
+  }
+
+  /** Makes the plan's final, destructive change, and verifies the tables across it. */
+  private static PairCounts finish(Testbed bed, Health health, Optional<Tables> tables)
+      throws IOException {
+    Optional<MajorityLoss> loss =
+        bed.plan().loss().map(lost -> new MajorityLoss(bed, health, lost));
+    if (tables.isEmpty()) {
+      if (loss.isPresent()) {
+        loss.get().play();
+      }
+      return new PairCounts();
     }
-    health.checkLogs(rounds.getLast().corrupted());
+    if (loss.isPresent()) {
+      tables.get().checkAcross(loss.get());
+    } else if (bed.plan().destroysTable()) {
+      tables.get().destroyTable();
+    }
+    return tables.get().verify();
   }
 
   /** Gives a corruption some SST files to hit, whatever the size of the memtables. */

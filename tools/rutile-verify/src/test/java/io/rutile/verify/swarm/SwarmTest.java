@@ -3,7 +3,10 @@ package io.rutile.verify.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.file.Directories;
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.base.testing.Nightly;
 import io.rutile.base.testing.SeedRange;
+import io.rutile.verify.pairs.PairCounts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,7 +27,14 @@ import org.junit.jupiter.api.Timeout;
 @Tag("night")
 @Tag("alone")
 class SwarmTest {
+  /** A run of this length must reach every pair of a change and a view. */
+  private static final Duration LONG_RUN = Duration.ofHours(2);
+
+  /** The largest cluster that CI's brief run starts. */
+  private static final int BRIEF_MAX_STORES = 5;
+
   private final List<Throwable> failures = new ArrayList<>();
+  private final PairCounts pairs = new PairCounts();
   private int runs;
 
   /** The caller sets the duration, and every wait within a run has its own deadline. */
@@ -32,16 +43,60 @@ class SwarmTest {
   void noDataIsLostUnderOverlappingFaults() throws IOException {
     Environment environment = Environment.detect();
     Pattern wanted = Pattern.compile(System.getProperty("rutile.plans", ""), Pattern.DOTALL);
-    SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ofMinutes(20))
-        .forEach(seed -> {
-          Plan plan = Planner.draw(seed);
+    SeedRange seeds =
+        SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ofMinutes(20));
+    int count =
+        seeds.forEach(seed -> {
+          Plan plan = draw(seed, environment);
           if (wanted.matcher(plan.toString()).find()) {
             run(plan, environment);
           }
         });
-    System.out.printf("RESULT swarm seeds=%d failures=%d%n", runs, failures.size());
+    boolean isLong =
+        seeds.time().compareTo(LONG_RUN) >= 0
+            && wanted.pattern().isEmpty()
+            && !SeedRange.isReplay();
+    if (isLong) {
+      reachRemainingPairs(FirstSeed.get() + count, environment);
+    }
+    System.out.printf("RESULT swarm seeds=%d pairs=%s failures=%d%n", runs, pairs, failures.size());
     assertThat(runs).as("plans that match %s", wanted).isPositive();
     assertThat(failures).isEmpty();
+    if (isLong) {
+      assertThat(pairs.missed()).as("pairs not reached").isEmpty();
+    }
+  }
+
+  /** A brief run takes the next seed whose cluster is small enough. */
+  private static Plan draw(long seed, Environment environment) {
+    int maxStores =
+        SeedRange.isReplay()
+            ? Integer.MAX_VALUE
+            : Nightly.rounds(BRIEF_MAX_STORES, Integer.MAX_VALUE);
+    return LongStream.iterate(seed, next -> next + 1)
+        .mapToObj(next ->
+            environment.tikv().isPresent() && next % 2 != 0
+                ? Planner.drawMigration(next)
+                : Planner.draw(next))
+        .filter(plan -> plan.stores() <= maxStores)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /**
+   * Runs only seeds with tables, for up to {@link #LONG_RUN}, until every pair has been reached.
+   */
+  private void reachRemainingPairs(long firstSeed, Environment environment) {
+    long deadline = System.nanoTime() + LONG_RUN.toNanos();
+    for (long seed = firstSeed;
+        !pairs.missed().isEmpty() && failures.isEmpty() && System.nanoTime() - deadline < 0;
+        seed++) {
+      Plan plan = draw(seed, environment);
+      if (plan.loads().contains(Plan.Load.TABLES) && !plan.hasTikv()) {
+        System.out.println("pairs not reached yet: " + pairs.missed());
+        run(plan, environment);
+      }
+    }
   }
 
   private void run(Plan plan, Environment environment) {
@@ -52,7 +107,7 @@ class SwarmTest {
                 "swarm-" + plan.seed() + "-" + ProcessHandle.current().pid())
             .toAbsolutePath();
     try {
-      SwarmRun.run(plan, environment, Files.createDirectory(directory));
+      pairs.add(SwarmRun.run(plan, environment, Files.createDirectory(directory)));
       Directories.delete(directory);
     } catch (IOException | RuntimeException | AssertionError e) {
       AssertionError failure =

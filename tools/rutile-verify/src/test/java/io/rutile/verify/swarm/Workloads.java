@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -31,10 +33,18 @@ final class Workloads implements AutoCloseable {
   private final Clients clients = new Clients(this::pause);
   private final Map<Plan.Load, Workload> running = new ConcurrentSkipListMap<>();
   private final List<Workload> preloaded = new ArrayList<>();
+  private final Optional<Tables> tables;
   private volatile boolean fullSpeed;
+
+  /** Whether the cluster is recovering from a round, for which its regions must hold still. */
+  volatile boolean settling;
 
   Workloads(Testbed bed) {
     this.bed = bed;
+    tables =
+        bed.plan().loads().contains(Plan.Load.TABLES)
+            ? Optional.of(new Tables(bed))
+            : Optional.empty();
   }
 
   /** Rows in every range that no client touches, so that they are in files and not in caches. */
@@ -61,6 +71,9 @@ final class Workloads implements AutoCloseable {
               watchIncrease("timestamps", () -> PdClient.await(bed.connections().pd().tso()));
               watchIncrease("IDs", () -> PdClient.await(bed.connections().pd().allocId(1)));
             });
+    if (tables.isPresent()) {
+      tables.get().start();
+    }
     if (bed.plan().loads().contains(Plan.Load.GC)) {
       bed.supervisor()
           .await(
@@ -106,11 +119,30 @@ final class Workloads implements AutoCloseable {
         clients.start("feed-locks", feed::resolveLocksIfStalled);
       }
       case LOG_BACKUP -> running.put(load, new LogBackup(bed));
-      case REGION_CHURN -> occasionally("churn", RegionChurn.ofWorkloads(bed)::step);
+      case TABLES -> running.put(load, Workload.of(tables.orElseThrow()::progress, () -> {}));
+      case REGION_CHURN -> {
+        occasionally("churn", RegionChurn.ofWorkloads(bed)::step);
+        tables
+            .map(Tables::splitKeys)
+            .map(keys -> new RegionChurn(bed, keys, new SplittableRandom(bed.plan().seed())))
+            .ifPresent(this::churnSteadily);
+      }
       case GC -> {
         // PD runs GC, once the other workloads have set their safe points.
       }
     }
+  }
+
+  /** The tables are small, so their regions can keep changing while the harness waits. */
+  private void churnSteadily(RegionChurn churn) {
+    clients.start(
+        "table-churn",
+        () -> {
+          if (!settling) {
+            churn.step();
+          }
+          Thread.sleep(PAUSE.multipliedBy(SLOWDOWN));
+        });
   }
 
   private Workload registers() {
@@ -188,6 +220,7 @@ final class Workloads implements AutoCloseable {
 
   /** Runs the clients until each workload has been served again. */
   void awaitProgress() throws IOException {
+    settling = false;
     Map<Plan.Load, Long> before = progress();
     runFor(Duration.ofSeconds(1));
     for (var start : before.entrySet()) {
@@ -198,8 +231,16 @@ final class Workloads implements AutoCloseable {
     }
   }
 
+  Optional<Tables> tables() {
+    return tables;
+  }
+
+  /** Stops all clients, and verifies every workload but the tables. */
   void verify() throws IOException {
     Supervisor supervisor = bed.supervisor();
+    if (tables.isPresent()) {
+      tables.get().stop();
+    }
     supervisor.complete("the clients finish", clients::end);
     supervisor.await(
         "GC is held back",
@@ -215,6 +256,7 @@ final class Workloads implements AutoCloseable {
   @Override
   public void close() {
     clients.abandon();
+    tables.ifPresent(Tables::close);
     running.values().forEach(Workload::close);
   }
 }

@@ -1,0 +1,164 @@
+package io.rutile.verify.cluster;
+
+import io.grpc.StatusRuntimeException;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.pd.PdClient;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.txn.storage.TxnKv;
+import io.rutile.verify.workload.Clients;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs clients on real time, against real servers. They still run one at a time, so they share the
+ * model without locks, and interleave only where they do in the simulation. While PD is
+ * unavailable, they all wait.
+ */
+final class GrpcWorld extends World {
+  /** A transaction's requests are idempotent, so a client soon tries another store. */
+  private static final Duration TXN_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final long PD_RETRY_NANOS = 100 * MILLI;
+
+  private static final long ROUTE_TTL_NANOS = 500 * MILLI;
+
+  private final Endpoints endpoints;
+  private final Semaphore completions = new Semaphore(0);
+  private List<RegionInfo> regions = List.of();
+  private long regionsLoadedNanos;
+
+  GrpcWorld(Endpoints endpoints, SplittableRandom random, Probes probes) {
+    super(Clock.system(), random, probes);
+    this.endpoints = endpoints;
+  }
+
+  @Override
+  APIVersion api() {
+    return endpoints.api();
+  }
+
+  @Override
+  long timestamp() {
+    return askPd(PdClient::tso);
+  }
+
+  @Override
+  @Nullable RegionInfo locate(byte[] key) {
+    if (regions.isEmpty() || now() - regionsLoadedNanos > ROUTE_TTL_NANOS) {
+      regions =
+          askPd(pd -> pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, 0)).stream()
+              .filter(info -> info.leader() != null && info.leader().getId() != 0)
+              .map(info -> RegionInfo.ofMeta(info.region(), info.leader()))
+              .toList();
+      regionsLoadedNanos = now();
+    }
+    return regions.stream().filter(region -> region.contains(key)).findFirst().orElse(null);
+  }
+
+  /** Repeats a request until PD responds. */
+  <T> T askPd(Function<PdClient, CompletionStage<T>> request) {
+    return Fiber.blockOn(() -> {
+      while (true) {
+        try {
+          return PdClient.await(request.apply(endpoints.pd()));
+        } catch (RuntimeException e) {
+          if (!Clients.isTolerable(e)) {
+            throw e;
+          }
+          LockSupport.parkNanos(PD_RETRY_NANOS);
+        }
+      }
+    });
+  }
+
+  @Override
+  <A> @Nullable A callTxnOnce(
+      Fiber self,
+      byte[] key,
+      BiFunction<TxnKv, Context, CompletionStage<A>> request,
+      Function<A, @Nullable Error> regionError) {
+    RegionInfo region = locate(key);
+    A response = null;
+    if (region != null) {
+      Context context = context(region, region.leaderHint(), key);
+      try {
+        response =
+            call(
+                region.leaderStoreId(),
+                TXN_TIMEOUT,
+                store -> store.join(request.apply(store.txn(), context)));
+      } catch (SimRpc.Unavailable e) {
+        // The caller retries.
+      }
+    }
+    if (response != null && regionError.apply(response) == null) {
+      return response;
+    }
+    backOff(self);
+    return null;
+  }
+
+  /**
+   * Calls a store, while other fibers run.
+   *
+   * @throws SimRpc.Unavailable if no response arrives
+   */
+  <A> A call(long storeId, Duration timeout, Function<GrpcStore, A> handler) {
+    return offload(() -> {
+      try {
+        return handler.apply(new GrpcStore(endpoints.stores().apply(storeId), timeout));
+      } catch (StatusRuntimeException | UnavailableException e) {
+        throw new SimRpc.Unavailable("store " + storeId + " (" + e.getMessage() + ")");
+      }
+    });
+  }
+
+  /** Runs blocking work on its own thread, while other fibers run. */
+  <A> A offload(Supplier<A> work) {
+    FutureTask<A> task = new FutureTask<>(work::get);
+    Thread thread =
+        Thread.startVirtualThread(() -> {
+          task.run();
+          completions.release();
+        });
+    try {
+      Fiber.current().await(task::isDone);
+    } finally {
+      thread.interrupt(); // This ends the work of an abandoned fiber.
+    }
+    if (task.state() == Future.State.SUCCESS) {
+      return task.resultNow();
+    }
+    throw task.exceptionNow() instanceof RuntimeException e
+        ? e
+        : new IllegalStateException(task.exceptionNow());
+  }
+
+  @Override
+  void advance(long untilNanos) {
+    try {
+      if (completions.tryAcquire(untilNanos - now(), TimeUnit.NANOSECONDS)) {
+        completions.drainPermits();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("the clients were interrupted", e);
+    }
+  }
+}
