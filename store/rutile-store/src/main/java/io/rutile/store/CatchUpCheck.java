@@ -44,7 +44,10 @@ public final class CatchUpCheck {
   private static final int READS_MAX = 1_024;
   private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A stale replica never catches up, and may not be destroyed for hours. */
+  /**
+   * How long to wait without progress before reporting ready anyway. A stale replica never catches
+   * up, and may not be destroyed for hours.
+   */
   private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /** How many regions lack a voter that PD may place on this store. */
@@ -66,7 +69,10 @@ public final class CatchUpCheck {
   private volatile boolean caughtUp;
 
   /**
-   * @param probe whether the store with an ID answers a call; fails if that is unknown
+   * Starts a check.
+   *
+   * @param probe tests whether the store with a given ID responds; its stage fails if that is
+   *     unknown
    */
   public CatchUpCheck(Store store, Clock clock, LongFunction<CompletionStage<Boolean>> probe) {
     this.store = store;
@@ -75,17 +81,20 @@ public final class CatchUpCheck {
     this.quarantineVersion = store.quarantine().version();
   }
 
-  /** Any thread. */
+  /** Whether the store has caught up. Thread-safe. */
   public boolean isCaughtUp() {
     return caughtUp && store.quarantine().isEmpty() && !isOutdated();
   }
 
-  /** Whether corruption has been found or released since this check began. Any thread. */
+  /** Whether corruption has been found or released since this check began. Thread-safe. */
   public boolean isOutdated() {
     return store.quarantine().version() != quarantineVersion;
   }
 
-  /** Never blocks. Returns whether to call it again; if not, the store has caught up. */
+  /**
+   * Advances the check without blocking. Returns whether to call it again; if not, the store has
+   * caught up.
+   */
   public boolean poll(Missing missing) {
     long now = clock.monotonicNanos();
     collectAnswers(now);
@@ -106,7 +115,7 @@ public final class CatchUpCheck {
       }
       RegionStatus region = store.region(id).orElse(null);
       if (region == null) {
-        behind++; // waiting for a snapshot, or installing one
+        behind++; // The peer is waiting for a snapshot, or installing one.
       } else if (region.isLeader() || hibernatesUnderReachedLeader(region)) {
         confirm(id, now);
       } else if (region.leader() == null
@@ -178,8 +187,8 @@ public final class CatchUpCheck {
   }
 
   /**
-   * Any thread. A read is retried if the leader changes, so the answer counts only if the leader is
-   * still the same.
+   * Marks the leader's store as reached. A read is retried if the leader changes, so the response
+   * counts only if the leader is still the same. Thread-safe.
    */
   private void onAnswered(long regionId, Peer asked) {
     if (store.region(regionId).filter(now -> asked.equals(now.leader())).isPresent()) {

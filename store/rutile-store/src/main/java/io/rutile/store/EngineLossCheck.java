@@ -42,7 +42,9 @@ final class EngineLossCheck {
       if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
         throw lost(start + ", but the engine expects entry " + expected);
       }
-    } else if (firstIndex > InitialStates.LOG_INDEX + 1 // otherwise a replayed split creates it
+    } else if (firstIndex
+            > InitialStates.LOG_INDEX
+                + 1 // At the initial index, a replayed split creates the region.
         && LocalRecords.regionState(engine, regionId) == null) {
       throw lost(start + ", but the engine does not have the region");
     }

@@ -22,9 +22,7 @@ final class LocalReads {
   private final StoreContext store;
   private final @Nullable CachedRows rows;
 
-  /**
-   * @param rows the row cache, or null if there is none
-   */
+  /** Creates the reader. {@code rows} is the row cache, or null if there is none. */
   LocalReads(StoreContext store, @Nullable CachedRows rows) {
     this.store = store;
     this.rows = rows;
@@ -58,9 +56,10 @@ final class LocalReads {
   }
 
   /**
-   * Checks the lease after taking the snapshot. Otherwise the thread could pause in between and
-   * return data that another leader has since overwritten. The view is rechecked too, since a Raft
-   * snapshot or a flashback may have replaced the data.
+   * Returns a snapshot if the read can be served locally, otherwise null. Checks the lease after
+   * taking the snapshot. Otherwise the thread could pause in between and return data that another
+   * leader has since overwritten. The view is rechecked too, since a Raft snapshot or a flashback
+   * may have replaced the data.
    */
   @Nullable RegionSnapshot snapshot(
       RegionHandle handle, RegionContext context, ReadGuard guard, long began) {

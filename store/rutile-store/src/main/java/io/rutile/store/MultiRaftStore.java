@@ -62,7 +62,9 @@ import org.jspecify.annotations.Nullable;
  * and serves lease reads on the caller's thread. Thread-safe.
  */
 final class MultiRaftStore implements Store {
-  /** Room for a burst in which all regions wake up or hold elections. */
+  /**
+   * The mailbox allowance per region, for a burst in which all regions wake up or hold elections.
+   */
   private static final long QUEUED_MESSAGES_PER_REGION = 4;
 
   private final StoreContext store;
@@ -75,9 +77,7 @@ final class MultiRaftStore implements Store {
   private final ReadProgress readProgress;
   private final LocalReads localReads;
 
-  /**
-   * @param rows the engine's row cache, or null if there is none
-   */
+  /** Creates the store. {@code rows} is the engine's row cache, or null if it has none. */
   MultiRaftStore(
       StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rows) {
     this.store = store;
@@ -275,8 +275,8 @@ final class MultiRaftStore implements Store {
   }
 
   /**
-   * The error for a key outside the region. Null if there is none, or if the request's epoch
-   * version differs.
+   * Returns KeyNotInRegion if a key is outside the region. Returns null otherwise, or if the
+   * request's epoch version differs.
    */
   private static @Nullable RegionErrorException outOfRangeError(
       ReadView view, RegionContext context, List<Modify> modifies) {
@@ -575,7 +575,8 @@ final class MultiRaftStore implements Store {
 
   @Override
   public void close() {
-    snapshotPace().onUrgentSnapshot(); // Closing waits for the builders.
+    snapshotPace()
+        .onUrgentSnapshot(); // Lift the throttle, because closing waits for the snapshot builders.
     agents.close();
   }
 }

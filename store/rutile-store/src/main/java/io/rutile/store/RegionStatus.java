@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param peer this store's peer
  * @param leader the known leader, or null
- * @param term Raft term
- * @param appliedIndex index of the last applied entry
- * @param dataIndex no applied entry after this one has changed the region's data or range
+ * @param term the Raft term
+ * @param appliedIndex the index of the last applied entry
+ * @param dataIndex an index after which no applied entry has changed the region's data or range
  * @param hibernating whether the peer has stopped ticking
- * @param bucketBounds the encoded start keys of its buckets, then the region's end key; empty if it
- *     has none
+ * @param bucketBounds the encoded start keys of the region's buckets, then its end key; empty if it
+ *     has no buckets
  */
 public record RegionStatus(
     Region region,

@@ -40,7 +40,7 @@ public interface Store extends RaftKv, AutoCloseable {
     return assembly.store();
   }
 
-  /** Whether the data has a store ID, and so may be known to a cluster. */
+  /** Whether the engine holds a store ID, in which case a cluster may know this store. */
   static boolean isMember(KvEngine engine) {
     return engine.get(Cf.RAFT, LocalKeys.storeIdent()) != null;
   }
@@ -69,10 +69,16 @@ public interface Store extends RaftKv, AutoCloseable {
 
   SnapshotPace snapshotPace();
 
-  /** A liveness heartbeat from another store. May be dropped: the next one replaces it. */
+  /**
+   * Delivers a liveness heartbeat from another store. It may be dropped, since the next one
+   * supersedes it.
+   */
   void onHeartbeat(Heartbeat heartbeat);
 
-  /** Which other stores are alive, and whether this one is fit to lead. */
+  /**
+   * Returns the liveness service, which tracks which other stores are alive and whether this one
+   * may lead.
+   */
   StoreLiveness liveness();
 
   /** Reports that another store is unreachable. */
@@ -92,7 +98,7 @@ public interface Store extends RaftKv, AutoCloseable {
    */
   CompletionStage<Applied> ingest(RegionContext context, List<SSTMeta> files);
 
-  /** Suspends region changes during a volume snapshot backup. */
+  /** Returns the gate that suspends region changes during a volume snapshot backup. */
   Standstill standstill();
 
   /**

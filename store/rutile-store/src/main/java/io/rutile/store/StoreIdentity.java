@@ -124,7 +124,7 @@ public final class StoreIdentity {
   }
 
   /**
-   * The ID in the data; 0 for a store that has none yet.
+   * Returns the store ID in the engine, or 0 if there is none yet.
    *
    * @throws StoreRefusedException if the data belongs to another cluster
    */

@@ -22,15 +22,17 @@ import java.util.function.Supplier;
  * The dependencies and settings of a store. The engine, the log and the gateway belong to the
  * caller, which closes them after the store; the store closes the transport.
  *
- * @param meta what the store registers with PD: addresses, labels and version. The store fills in
+ * @param meta the metadata to register with PD: addresses, labels and version. The store fills in
  *     the ID
  * @param snapshotDir the directory for snapshot files; created if missing
- * @param seed seeds all randomness in the store (election jitter). It also identifies this
+ * @param seed the seed for all randomness in the store (election jitter). It also identifies this
  *     incarnation of the store, so it must differ after every restart
- * @param disk reports disk usage
- * @param fatal ends the process when an owner thread dies; if it returns, the store closes
- * @param imports uploaded SSTs that regions ingest
- * @param rebuildObstacle why the caller would refuse to rebuild the store; may block on disk
+ * @param disk the source of disk usage
+ * @param fatal the handler that ends the process when an owner thread dies; if it returns, the
+ *     store closes
+ * @param imports the uploaded SSTs that regions ingest
+ * @param rebuildObstacle supplies the reason, if any, why the caller cannot rebuild the store; may
+ *     block on disk
  */
 public record StoreOptions(
     RaftstoreConfig config,

@@ -17,9 +17,7 @@ final class ApplyAhead {
   private long firstBarrier;
   private long lastBarrier;
 
-  /**
-   * @param inherited the leader's last index at its election
-   */
+  /** Creates the state for a new leader, whose last index at its election was {@code inherited}. */
   ApplyAhead(long inherited) {
     this.lastBarrier = inherited;
   }

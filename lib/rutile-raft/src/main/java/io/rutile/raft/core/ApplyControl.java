@@ -1,6 +1,6 @@
 package io.rutile.raft.core;
 
-/** Lets the driver decide how soon a {@link RaftNode} hands out committed entries. */
+/** Lets the driver control when a {@link RaftNode} delivers committed entries for apply. */
 public final class ApplyControl {
   private final PeerState peer;
 
@@ -24,7 +24,9 @@ public final class ApplyControl {
     }
   }
 
-  /** Makes the entry just proposed a barrier: it is applied only once it is durable here. */
+  /**
+   * Marks the last proposed entry as a barrier, which is applied only once it is durable locally.
+   */
   public void markBarrier() {
     if (peer.role instanceof Leader leader) {
       leader.applyAhead.addBarrier(peer.log.lastIndex(), peer.log.persisted());

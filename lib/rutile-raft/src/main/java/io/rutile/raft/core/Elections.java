@@ -41,7 +41,10 @@ public final class Elections {
   /** How long before the embargo ends pre-votes are requested, if the leader is unreachable. */
   private static final int EARLY_TICKS = 2;
 
-  /** A recovery skips the terms that lost voters may have led without this peer's knowledge. */
+  /**
+   * Unsafe recovery advances the term by this much, to skip any terms that the lost voters may have
+   * led without this peer's knowledge.
+   */
   private static final long RECOVERY_TERM_GAP = 1000;
 
   private final PeerState peer;
@@ -61,12 +64,15 @@ public final class Elections {
     }
   }
 
-  /** While campaigns are held, this peer votes but does not campaign. */
+  /** Suspends or resumes campaigning. A suspended peer still votes. */
   public void holdCampaigns(boolean held) {
     peer.campaignsHeld = held;
   }
 
-  /** The ticks for which this follower will withhold its vote if it hears no more from a leader. */
+  /**
+   * Returns the remaining ticks of the vote embargo, assuming that no further leader message
+   * arrives.
+   */
   public int embargoTicks() {
     return peer.embargoTicks;
   }
@@ -199,7 +205,10 @@ public final class Elections {
     }
   }
 
-  /** A peer with an unapplied conf change might count votes against the wrong configuration. */
+  /**
+   * Whether this peer may campaign. It may not with an unapplied conf change, because it might
+   * count votes against the wrong configuration.
+   */
   private boolean mayCampaign() {
     return peer.promotable() && !peer.campaignsHeld && !hasUnappliedConfChange();
   }
@@ -377,7 +386,7 @@ public final class Elections {
             || isForced(request));
   }
 
-  /** A rejection carries the commit index; see {@link #learnCommit}. */
+  /** Sends a vote rejection, which carries the commit index; see {@link #learnCommit}. */
   void refuse(Message request, boolean pre) {
     long committed = peer.log.committed();
     peer.outbox.send(

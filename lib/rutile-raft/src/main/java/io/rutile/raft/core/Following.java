@@ -94,8 +94,8 @@ final class Following {
   }
 
   /**
-   * A heartbeat's commit index never exceeds what this peer has acknowledged, so one beyond the log
-   * shows that acknowledged entries were lost.
+   * Handles a heartbeat. Its commit index never exceeds what this peer has acknowledged, so a
+   * commit index beyond the log means that acknowledged entries were lost.
    */
   private void onHeartbeat(Message heartbeat) {
     peer.log.commitTo(heartbeat.getCommit());
@@ -139,10 +139,10 @@ final class Following {
   }
 
   /**
-   * Asks the leader for a snapshot because this peer's data is unusable. The request ends with the
-   * term.
+   * Asks the leader for a snapshot because this peer's data is unusable. The request is dropped
+   * when the term changes.
    *
-   * @throws RaftException if it cannot ask now
+   * @throws RaftException if a snapshot cannot be requested now
    */
   void requestSnapshot() {
     long leader = peer.leaderId();

@@ -158,7 +158,7 @@ final class Inbox {
   private void dispatchToLeader(Leader leader, Message message) {
     Progress from = leader.progress.get(message.getFrom());
     if (from == null) {
-      return; // no longer, or not yet, a member
+      return; // The sender is not a member.
     }
     switch (message.getMsgType()) {
       case MsgAppendResponse -> {

@@ -37,13 +37,13 @@ final class Leader implements Role {
   /** Number of the last heartbeat round; rounds prove that no newer leader had a quorum. */
   long lastRound;
 
-  /** The last round that a quorum has answered. */
+  /** The last round that a quorum has acknowledged. */
   long confirmedRound;
 
   /** A heartbeat round is to be sent with the next Ready. */
   boolean heartbeatOwed;
 
-  /** Some follower may be due an append. */
+  /** Whether an append may be due to some follower. */
   boolean appendsOwed;
 
   Leader(long termStartIndex) {

@@ -43,7 +43,7 @@ public final class LeaderLease {
   private boolean revoked;
   private boolean alone;
 
-  /** A lease that is not valid yet. */
+  /** Creates a lease that is not valid yet. */
   public LeaderLease(long term, long lengthNanos) {
     this.term = term;
     this.lengthNanos = lengthNanos;
@@ -57,7 +57,7 @@ public final class LeaderLease {
     return tickNanos * (electionTicks - 1) / 10 * 9;
   }
 
-  /** Takes effect at the next renewal. */
+  /** Sets the lease length, which takes effect at the next renewal. */
   public void setLength(long nanos) {
     lengthNanos = nanos;
   }
@@ -86,9 +86,9 @@ public final class LeaderLease {
   /**
    * Ends the lease, and sets the conditions for renewing it.
    *
-   * @param limits the lease is never valid past any of them
-   * @param ignored peers whose responses do not extend the lease
-   * @param fromNanos messages sent before this time do not extend it
+   * @param limits the bounds; the lease is never valid past any of them
+   * @param ignored the peers whose responses do not extend the lease
+   * @param fromNanos the earliest send time of a message that can extend the lease
    */
   public void restOn(List<LeaseBound> limits, List<Long> ignored, long fromNanos) {
     expiryNanos = NONE;
@@ -112,7 +112,10 @@ public final class LeaderLease {
     rounds.add(new Round(number, sentNanos));
   }
 
-  /** Extends or revokes the lease according to the node's progress. The node leads in this term. */
+  /**
+   * Extends or revokes the lease according to the node's progress. The node must be the leader of
+   * this lease's term.
+   */
   public void onProgress(RaftNode node, long nowNanos) {
     if (node.leaseRevoked()) {
       revoke();
@@ -141,12 +144,12 @@ public final class LeaderLease {
       extend(rounds.removeFirst().sentNanos());
     }
     while (!rounds.isEmpty() && nowNanos - rounds.getFirst().sentNanos() > lengthNanos) {
-      rounds.removeFirst(); // too old to extend anything
+      rounds.removeFirst(); // The round is too old to extend the lease.
     }
   }
 
   /**
-   * Extends the lease for a committed proposal of this leader. That proves nothing while some peers
+   * Extends the lease after one of this leader's proposals commits. Does nothing while some peers
    * are ignored, since they may have been part of the quorum.
    */
   public void onCommitted(RaftNode node, long proposedNanos) {

@@ -81,7 +81,8 @@ final class Membership {
   }
 
   /**
-   * A new member counts as active, so that it can get a snapshot and does not fail check-quorum.
+   * Adds progress for new members. Each starts as active, so that it can get a snapshot and does
+   * not fail check-quorum.
    */
   private void addNewMembers(Leader leader, Configuration configuration) {
     for (long id : configuration.members()) {

@@ -103,7 +103,7 @@ final class PeerState {
     if (newTerm > term) {
       term = newTerm;
       vote = 0;
-      requestedSnapshot = 0; // the next leader's log may never reach that index
+      requestedSnapshot = 0; // The next leader's log may never reach that index.
     }
   }
 
@@ -150,7 +150,7 @@ final class PeerState {
     return role instanceof Leader leader ? leader.progress.get(peerId) : null;
   }
 
-  /** The voters that count: all except the lost ones. */
+  /** Returns the effective quorum: all voters except the lost ones. */
   JointQuorum quorum() {
     JointQuorum voters = configuration.voters();
     if (lost.isEmpty()) {
@@ -164,8 +164,8 @@ final class PeerState {
   }
 
   /**
-   * A learner may lead only during unsafe recovery, where it may have the most complete surviving
-   * log.
+   * Whether this peer may become leader. A learner may only during unsafe recovery, where it may
+   * have the most complete surviving log.
    */
   boolean mayLead() {
     return lost.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);
@@ -190,12 +190,12 @@ final class PeerState {
     return log.termAt(log.committed()) == term;
   }
 
-  /** A message in the current term. */
+  /** Starts building a message with the current term. */
   Message.Builder message(MessageType type, long to) {
     return Message.newBuilder().setMsgType(type).setFrom(id).setTo(to).setTerm(term);
   }
 
-  /** A request that a leader of any term may answer. */
+  /** Starts building a message without a term, which a leader of any term may handle. */
   Message.Builder messageWithoutTerm(MessageType type, long to) {
     return Message.newBuilder().setMsgType(type).setFrom(id).setTo(to);
   }

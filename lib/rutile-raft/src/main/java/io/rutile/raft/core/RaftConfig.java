@@ -6,29 +6,30 @@ import java.util.random.RandomGenerator;
  * The configuration of a Raft node. Immutable; the defaults are TiKV's.
  *
  * @param id this peer's ID; must not be 0
- * @param electionTicks a follower that has not heard from its leader for this long may start an
- *     election; for this long it also grants no vote, which is what leases rest on
- * @param minElectionTicks lower bound, inclusive, of the randomized election timeout; at least
+ * @param electionTicks the ticks without a leader message after which a follower may start an
+ *     election. Until then it also grants no vote, which leases rely on
+ * @param minElectionTicks the lower bound, inclusive, of the randomized election timeout; at least
  *     {@code electionTicks}
- * @param maxElectionTicks upper bound, exclusive, of the randomized election timeout
- * @param heartbeatTicks the number of ticks between two heartbeats of a leader; less than {@code
- *     electionTicks}
+ * @param maxElectionTicks the upper bound, exclusive, of the randomized election timeout
+ * @param heartbeatTicks the leader's heartbeat interval; less than {@code electionTicks}
  * @param applied the state machine's applied index
- * @param maxSizePerMessage bytes of entries in one append; one entry always fits
- * @param maxInflightMessages appends in flight to one peer
- * @param maxInflightBytes payload of these appends; one append always fits
- * @param maxUncommittedSize bytes of proposals in the leader's uncommitted tail; one always fits
- * @param maxCommittedSizePerReady bytes of committed entries in one Ready; one entry always fits
- * @param preVote ask before raising the term (thesis 9.6)
- * @param checkQuorum a leader that a quorum does not answer for an election timeout steps down, and
+ * @param maxSizePerMessage the maximum bytes of entries in one append; one entry is always allowed
+ * @param maxInflightMessages the maximum number of appends in flight to one peer
+ * @param maxInflightBytes the maximum bytes in flight to one peer; one append is always allowed
+ * @param maxUncommittedSize the maximum bytes of uncommitted proposals on the leader; one proposal
+ *     is always allowed
+ * @param maxCommittedSizePerReady the maximum bytes of committed entries in one Ready; one entry is
+ *     always allowed
+ * @param preVote whether to run a pre-vote before raising the term (thesis 9.6)
+ * @param checkQuorum whether a leader steps down if no quorum responds for an election timeout, and
  *     followers with a live leader ignore vote requests (thesis 6.2)
- * @param skipBroadcastCommit do not send an append only to announce a new commit index
+ * @param skipBroadcastCommit whether to skip appends that only announce a new commit index
  * @param mayOweLease whether this peer may have acknowledged a leader before its process stopped.
- *     It then grants no vote for the first election timeout, since the leader may still read under
- *     a lease that counts on that. False for a peer that never ran
- * @param priority peers do not vote for one of lower priority unless its log is longer or a leader
- *     transfers leadership to it
- * @param random source of election jitter, owned by the node's thread
+ *     It then grants no vote for the first election timeout, since the leader may still hold a
+ *     lease that relies on it. False for a peer that never ran
+ * @param priority the election priority. Peers vote for a lower-priority candidate only if its log
+ *     is longer or it is the target of a leader transfer
+ * @param random the source of election jitter, owned by the node's thread
  */
 public record RaftConfig(
     long id,

@@ -99,7 +99,7 @@ public final class RaftNode {
    */
   public void step(Message message) {
     if (message.getMsgType() == MessageType.MsgHeartbeatResponse) {
-      peer.resume(); // a late response must not start another round
+      peer.resume(); // A late response must not start another heartbeat round.
     } else {
       wake();
     }
@@ -114,7 +114,7 @@ public final class RaftNode {
    * @throws ProposalDroppedException if it was not appended
    */
   public long propose(ByteString context, ByteString data) {
-    peer.resume(); // the append wakes the others
+    peer.resume(); // The append wakes the followers.
 
     return replication.propose(proposalLeader(), EntryType.EntryNormal, context, data);
   }
@@ -220,7 +220,7 @@ public final class RaftNode {
   /**
    * Asks the leader for a snapshot, because this follower's data is unusable.
    *
-   * @throws RaftException if it cannot ask now
+   * @throws RaftException if a snapshot cannot be requested now
    */
   public void requestSnapshot() {
     following.requestSnapshot();
@@ -264,7 +264,7 @@ public final class RaftNode {
     }
   }
 
-  /** A copy of the node's state. Allocates: for reports, not for hot paths. */
+  /** Returns a copy of the node's state. It allocates, so avoid it on hot paths. */
   public RaftStatus status() {
     List<PeerProgress> progress = new ArrayList<>();
     if (peer.role instanceof Leader leader) {
@@ -329,20 +329,20 @@ public final class RaftNode {
     return peer.quiesced;
   }
 
-  /** Target of a running leadership transfer, 0 for none. */
+  /** Returns the target of the leader transfer in progress, or 0. */
   public long leaderTransferee() {
     return peer.role instanceof Leader leader ? leader.transferee : 0;
   }
 
   /**
-   * The last heartbeat round of this term that a quorum has answered; see {@link
+   * Returns the last heartbeat round of this term that a quorum has acknowledged; see {@link
    * Ready#heartbeatRound()}.
    */
   long confirmedRound() {
     return peer.role instanceof Leader leader ? leader.confirmedRound : 0;
   }
 
-  /** Like {@link #confirmedRound}, without the answers of these peers. */
+  /** Like {@link #confirmedRound}, but ignores responses from the given peers. */
   long confirmedRoundWithout(List<Long> ignored) {
     if (!(peer.role instanceof Leader leader)) {
       return 0;

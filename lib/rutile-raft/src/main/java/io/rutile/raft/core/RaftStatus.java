@@ -6,10 +6,11 @@ import java.util.List;
 /**
  * An immutable copy of a node's state, for heartbeats, metrics and diagnostics.
  *
- * @param leaderId 0 when unknown
- * @param persisted last index whose durability has been reported
- * @param leadTransferee target of a running leadership transfer, 0 for none
- * @param pendingConfIndex a conf change may be unapplied up to here; leaders only
+ * @param leaderId the leader's ID, or 0 if unknown
+ * @param persisted the last index reported as durable
+ * @param leadTransferee the target of the leader transfer in progress, or 0
+ * @param pendingConfIndex the highest index that may hold an unapplied conf change; set only on a
+ *     leader
  * @param progress the progress of every peer in ascending ID order; empty unless this node is the
  *     leader
  */

@@ -62,7 +62,7 @@ final class Reads {
     return round;
   }
 
-  /** Caps the commit index at what the peer is known to have. */
+  /** Sends a heartbeat, with the commit index capped at the peer's match index. */
   private void sendHeartbeat(Progress to, ByteString context) {
     peer.outbox.send(
         peer.message(MessageType.MsgHeartbeat, to.id())
@@ -78,7 +78,7 @@ final class Reads {
     }
   }
 
-  /** Answers the reads of all rounds that a quorum has answered. */
+  /** Responds to the reads of all rounds that a quorum has acknowledged. */
   void confirmRounds(Leader leader) {
     long confirmed = Math.min(leader.lastRound, peer.quorum().committed(leader.progress.rounds()));
     if (confirmed <= leader.confirmedRound) {

@@ -295,7 +295,7 @@ public final class Replication {
     if (from.match() < peer.log.lastIndex() || from.requestedSnapshot() != 0) {
       leader.owe(from, Owed.APPEND);
     } else if (from.state() == ProgressState.PROBE) {
-      from.becomeReplicate(); // there is nothing to probe for
+      from.becomeReplicate(); // The follower has the whole log, so no probe is needed.
     }
   }
 

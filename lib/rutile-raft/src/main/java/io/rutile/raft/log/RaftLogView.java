@@ -51,9 +51,11 @@ public final class RaftLogView {
   private long lastTerm;
 
   /**
+   * Opens the log on {@code storage}.
+   *
    * @param commit the stored commit index; may lag behind {@code applied}
-   * @param applied the last index that the state machine holds
-   * @throws RaftInvariantException when the log has lost entries that were committed
+   * @param applied the state machine's applied index
+   * @throws RaftInvariantException if the log has lost committed entries
    */
   public RaftLogView(RaftStorage storage, long commit, long applied) {
     this.storage = storage;
@@ -134,7 +136,7 @@ public final class RaftLogView {
     return slice(low, lastIndex() + 1, maxBytes);
   }
 
-  /** Whether {@link #entries} can answer without waiting for the disk; if not, they are fetched. */
+  /** Whether {@link #entries} can return without disk I/O. If not, starts fetching the entries. */
   public boolean prefetch(long low, long maxBytes) {
     return low >= tail.firstIndex() || low < firstIndex() || storage.prefetch(low, maxBytes);
   }

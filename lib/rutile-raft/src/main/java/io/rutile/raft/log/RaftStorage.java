@@ -29,9 +29,9 @@ public interface RaftStorage {
   List<Entry> entries(long low, long high, long maxBytes);
 
   /**
-   * Whether entries from {@code low} can be read without waiting for the disk; asked before they
-   * are sent to a follower. A storage that answers false fetches them in the background, with the
-   * term of the preceding entry, and the driver then calls {@code Replication.onEntriesFetched}.
+   * Whether entries from {@code low} can be read without disk I/O. Called before they are sent to a
+   * follower. A storage that returns false fetches them in the background, with the term of the
+   * preceding entry, and the driver then calls {@code Replication.onEntriesFetched}.
    */
   default boolean prefetch(long low, long maxBytes) {
     return true;

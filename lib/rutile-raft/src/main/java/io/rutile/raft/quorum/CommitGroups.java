@@ -23,7 +23,8 @@ public final class CommitGroups {
   }
 
   /**
-   * @param groupOfMember positive numbers, 0 where it is not known, by member id
+   * Creates the assignment from a map of member ID to group ID. Group IDs are positive, or 0 if
+   * unknown.
    */
   public static CommitGroups of(Map<Long, Long> groupOfMember) {
     long[] ids = groupOfMember.keySet().stream().mapToLong(Long::longValue).sorted().toArray();

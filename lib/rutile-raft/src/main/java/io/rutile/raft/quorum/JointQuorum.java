@@ -31,7 +31,7 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
     return Math.min(incoming.committed(acked), outgoing.committed(acked));
   }
 
-  /** The same, if entries must also reach two groups. */
+  /** Like {@link #committed(IndexLookup)}, but entries must also reach two groups. */
   public long committed(IndexLookup acked, CommitGroups groups) {
     return Math.min(incoming.committed(acked, groups), outgoing.committed(acked, groups));
   }

@@ -17,7 +17,7 @@ public final class Majority {
     this.ids = ids;
   }
 
-  /** The IDs may be unsorted, and contain duplicates. */
+  /** Returns the set of these IDs, which may be unsorted and contain duplicates. */
   public static Majority of(long... ids) {
     return ids.length == 0 ? EMPTY : new Majority(Arrays.stream(ids).sorted().distinct().toArray());
   }
@@ -57,8 +57,9 @@ public final class Majority {
   }
 
   /**
-   * The highest index that a quorum has reached, {@code Long.MAX_VALUE} for the empty set.
-   * Quadratic and without allocation, since sets are small and this runs with each acknowledgement.
+   * Returns the highest index that a quorum has reached, or {@code Long.MAX_VALUE} for the empty
+   * set. The algorithm is quadratic but does not allocate: sets are small, and it runs on every
+   * acknowledgment.
    */
   public long committed(IndexLookup acked) {
     if (ids.length == 0) {
@@ -129,7 +130,10 @@ public final class Majority {
     return count;
   }
 
-  /** Won once a quorum has granted the vote, and lost once that is impossible. */
+  /**
+   * Tallies the votes. An election is won once a quorum has granted its vote, and lost once that is
+   * impossible.
+   */
   public VoteResult vote(VoteLookup votes) {
     int yes = 0;
     int missing = 0;

@@ -12,10 +12,13 @@ import org.jspecify.annotations.Nullable;
  * earlier leader acknowledged.
  */
 public final class ReadIndexQueue {
-  /** Requests that wait for the first commit of the term; more are dropped, as if lost. */
+  /**
+   * The maximum number of requests waiting for the term's first commit. Further requests are
+   * dropped.
+   */
   public static final int MAX_DEFERRED = 4096;
 
-  /** Requests that wait for a round; more are dropped, as if lost. */
+  /** The maximum number of requests waiting for a heartbeat round. Further requests are dropped. */
   public static final int MAX_WAITING = 1 << 16;
 
   private record Waiting(ReadRequest request, long index, long round) {}
@@ -36,14 +39,14 @@ public final class ReadIndexQueue {
     return deferred.poll();
   }
 
-  /** The request may read at {@code index} once {@code round} is confirmed. */
+  /** Queues a request, which may read at {@code index} once {@code round} is confirmed. */
   public void add(ReadRequest request, long index, long round) {
     if (waiting.size() < MAX_WAITING) {
       waiting.add(new Waiting(request, index, round));
     }
   }
 
-  /** The next request that a confirmation of {@code round} answers. */
+  /** Removes and returns the next request that is confirmed by {@code round}, or null. */
   public @Nullable Confirmed poll(long round) {
     Waiting first = waiting.peek();
     if (first == null || first.round > round) {

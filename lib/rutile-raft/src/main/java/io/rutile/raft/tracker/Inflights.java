@@ -23,7 +23,7 @@ public final class Inflights {
     this.maxBytes = maxBytes;
   }
 
-  /** Appends already in flight may exceed the new limits; no more are sent until they drain. */
+  /** Sets the limits. If the appends in flight exceed them, no more are sent until those drain. */
   public void setLimits(int messages, long size) {
     maxMessages = messages;
     maxBytes = size;
@@ -37,7 +37,7 @@ public final class Inflights {
     return bytes;
   }
 
-  /** Whether nothing more may be sent. The last append may exceed the limit of bytes. */
+  /** Whether the window is full. The last append may exceed the byte limit. */
   public boolean isFull() {
     return count >= maxMessages || bytes >= maxBytes;
   }

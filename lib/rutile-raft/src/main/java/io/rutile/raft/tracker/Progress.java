@@ -8,8 +8,8 @@ package io.rutile.raft.tracker;
  * advances {@code next} without waiting. In SNAPSHOT it sends nothing until the snapshot is
  * reported, or an acknowledgment makes it unnecessary.
  *
- * <p>Events only record what the follower is {@linkplain Owed owed}. That is sent with the next
- * Ready, so one append serves many proposals and acknowledgments.
+ * <p>Events only {@linkplain #owe schedule} a send. The messages are built with the next Ready, so
+ * one append serves many proposals and acknowledgments.
  */
 public final class Progress {
   /** What the leader should send when it can. */
@@ -17,7 +17,7 @@ public final class Progress {
     NOTHING,
     /** Entries, if there are any. */
     ENTRIES,
-    /** An append even if it is empty: to probe, or to tell the commit index. */
+    /** An append even if it is empty, to probe or to announce the commit index. */
     APPEND
   }
 
@@ -37,7 +37,9 @@ public final class Progress {
   private Owed owed = Owed.NOTHING;
 
   /**
-   * @param nowTick the leader's clock, from which silence is counted
+   * Creates the progress in the PROBE state.
+   *
+   * @param nowTick the leader's current tick, from which inactivity is measured
    * @param memberSince an index at which the peer is a member; its snapshot must not be older
    */
   public Progress(
@@ -118,7 +120,10 @@ public final class Progress {
     }
   }
 
-  /** Returns and clears what is owed. What the caller cannot send waits for the next event. */
+  /**
+   * Returns and clears the scheduled send. If the caller cannot send now, a later event schedules
+   * it again.
+   */
   public Owed takeOwed() {
     Owed what = owed;
     owed = Owed.NOTHING;
@@ -218,7 +223,7 @@ public final class Progress {
     return true;
   }
 
-  /** The peer asks for a snapshot at {@code index} or later. */
+  /** Records the peer's request for a snapshot at {@code index} or later. */
   public void requestSnapshot(long index) {
     if (state != ProgressState.SNAPSHOT) {
       requestedSnapshot = index;

@@ -12,7 +12,7 @@ public final class ProgressTable {
   private long[] ids = new long[0];
   private Progress[] all = new Progress[0];
 
-  /** Acknowledged log positions, for counting commitment. */
+  /** The match indexes, for computing the commit index. */
   private final IndexLookup matches =
       id -> {
         Progress progress = get(id);

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemoryBudgetTest {
   private static final long GIB = 1L << 30;
 
-  /** The memory may be a machine's or a cgroup's limit. */
+  /** The memory size is either the machine's or a cgroup limit. */
   @ParameterizedTest
   @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 39", "64, 44"})
   void theBudgetFitsInMemory(long gib, int cachePercent) {

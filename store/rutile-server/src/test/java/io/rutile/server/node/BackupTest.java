@@ -202,7 +202,7 @@ class BackupTest {
     BackupRequest request =
         request("a", "b", ts, "full").setCompressionType(CompressionType.LZ4).build();
     List<BackupResponse> responses = backUpAll(request);
-    assertThat(responses).hasSize(1); // from the leader's store
+    assertThat(responses).hasSize(1); // Only the leader's store responds.
     assertThat(responses.getFirst().getStartKey().toStringUtf8()).isEqualTo("a");
     assertThat(responses.getFirst().getEndKey().toStringUtf8()).isEqualTo("b");
     List<File> files = files(responses);
@@ -270,7 +270,7 @@ class BackupTest {
     assertThat(files.getFirst().getTotalKvs()).isEqualTo(2);
     assertThat(files.getFirst().getCrc64Xor()).isEqualTo(crc("i1", "newest") ^ crc("i2", ""));
     assertThat(files(backUpAll(request("i", "j", second, "all").build())).getFirst().getTotalKvs())
-        .isEqualTo(2); // without the deleted one
+        .isEqualTo(2); // The deleted key is not counted.
   }
 
   @Test
@@ -299,7 +299,7 @@ class BackupTest {
     assertThat(locked.getError().getKvError().getLocked().getLockVersion()).isEqualTo(start);
     assertThat(locked.getStartKey()).isEmpty();
     stores.commit(bytes("l1"), start);
-    assertThat(files(backUpAll(request))).isEmpty(); // committed after the backup ts
+    assertThat(files(backUpAll(request))).isEmpty(); // The key was committed after the backup ts.
   }
 
   @Test
@@ -373,7 +373,7 @@ class BackupTest {
             .atMost(Duration.ofSeconds(40))
             .until(
                 () -> backUpAll(request),
-                answers -> answers.size() == 3); // wait until each region has a leader
+                answers -> answers.size() == 3); // Wait until each region has a leader.
     assertThat(files(all)).extracting(File::getTotalKvs).containsExactlyInAnyOrder(1L, 1L, 1L);
     assertThat(all)
         .extracting(answer -> answer.getStartKey().toStringUtf8())

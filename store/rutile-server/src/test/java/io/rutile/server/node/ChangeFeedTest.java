@@ -298,7 +298,7 @@ class ChangeFeedTest {
     }
   }
 
-  /** Returns the commit ts. */
+  /** Flashes the range back to a version, and returns the commit ts. */
   private static long flashBack(String start, String end, long version) {
     var tikv = stores.tikv(leader(start));
     var context = stores.leader(KeyCodec.encode(bytes(start)));

@@ -158,7 +158,11 @@ class SilentClientsTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> {
-            stores.commit(KEY, stores.prewrite(KEY, VALUE)); // until the quota is exhausted
+            stores.commit(
+                KEY,
+                stores.prewrite(
+                    KEY,
+                    VALUE)); // Keep writing until the quota is exhausted and the client is dropped.
             return waitingBytes() < VALUE.length();
           });
       client.read();

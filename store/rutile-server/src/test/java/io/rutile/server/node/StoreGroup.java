@@ -40,7 +40,7 @@ final class StoreGroup implements AutoCloseable {
   private final Map<Long, ManagedChannel> channels = new HashMap<>();
 
   /**
-   * Replicates the first region to all stores.
+   * Starts the stores, and replicates the first region to all of them.
    *
    * @param items overrides of the small-machine settings
    */

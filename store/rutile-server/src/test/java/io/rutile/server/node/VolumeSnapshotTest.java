@@ -98,7 +98,7 @@ class VolumeSnapshotTest {
       return answer;
     }
 
-    /** Returns whether there was a lease before. */
+    /** Updates the lease, and returns whether there was one before. */
     private boolean hold(long seconds) throws Exception {
       send(
           PrepareSnapshotBackupRequest.newBuilder()

@@ -535,9 +535,7 @@ class BatchCommandsTest {
       this(stub, Integer.MAX_VALUE);
     }
 
-    /**
-     * @param framesRead how many frames to read without a further request
-     */
+    /** Opens a stream that reads only {@code framesRead} frames until more are requested. */
     Stream(TikvGrpc.TikvStub stub, int framesRead) {
       this.framesRead = framesRead;
       this.requests = stub.batchCommands(this);

@@ -12,7 +12,7 @@ public interface Agent extends AutoCloseable {
 
   /**
    * Whether the next iteration should wait for other agents of its {@link AgentPool}, until {@link
-   * #nextTurnNanos} at the latest. Only an iteration can start such a wait. Any thread.
+   * #nextTurnNanos} at the latest. Only an iteration can start such a wait. Thread-safe.
    */
   default boolean lingers() {
     return false;

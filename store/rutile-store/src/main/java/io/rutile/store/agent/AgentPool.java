@@ -16,10 +16,10 @@ import org.slf4j.LoggerFactory;
  * Runs a group of cooperating agents on a shared pool of platform threads, one per agent.
  *
  * <p>A write passes from a store loop to the log writer, back, to an apply worker and back again.
- * Waking a thread for each step costs more than the steps do. So a thread whose agent is idle
- * follows the work, and runs the agent that just received a command. Other threads are woken only
- * when several agents have work at once. A thread prefers the agent that it is named after, so
- * under load the thread names show which agent is busy.
+ * Waking a thread for each step costs more than the steps do. So a thread whose agent is idle runs
+ * the agent that just received a command. Other threads are woken only when several agents have
+ * work at once. A thread prefers the agent that it is named after, so under load the thread names
+ * show which agent is busy.
  *
  * <p>Invariants: the thread that holds an agent's {@link Slot} owns the agent, and acquiring it
  * makes all earlier iterations visible. A thread declares itself idle before it releases an agent,
@@ -126,7 +126,10 @@ public final class AgentPool {
       return !taken.get() && taken.compareAndSet(false, true);
     }
 
-    /** Rechecks for work, since a command offered while the slot was held woke no thread. */
+    /**
+     * Releases the slot and rechecks for work, since a command offered while it was held woke no
+     * thread.
+     */
     void release(long now) {
       taken.set(false);
       if (stopped || hasWork(now)) {
@@ -189,8 +192,8 @@ public final class AgentPool {
     }
 
     /**
-     * Keeps the slot while waiting, because this thread could miss the deadline while running
-     * another agent.
+     * Waits while the agent lingers. The thread keeps the slot, because it could miss the deadline
+     * if it ran another agent.
      */
     private Slot linger(Slot slot) {
       slot.lingering = thread;

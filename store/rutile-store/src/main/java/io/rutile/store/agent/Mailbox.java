@@ -25,14 +25,18 @@ public final class Mailbox<T> {
   }
 
   /**
-   * @param weigher the bytes of a command's payload
+   * Creates a mailbox that tracks payload size.
+   *
+   * @param weigher returns a command's payload size in bytes
    */
   public Mailbox(ToLongFunction<T> weigher) {
     this(weigher, _ -> 0);
   }
 
   /**
-   * @param messageCount the number of messages from other stores in a command
+   * Creates a mailbox that tracks payload size and message count.
+   *
+   * @param messageCount returns the number of messages from other stores in a command
    */
   public Mailbox(ToLongFunction<T> weigher, ToLongFunction<T> messageCount) {
     this.weigher = weigher;
@@ -54,7 +58,7 @@ public final class Mailbox<T> {
     queue.offer(command);
   }
 
-  /** Owner only. */
+  /** Removes the next command, or returns null. Only the owner may call this. */
   public @Nullable T poll() {
     T command = queue.poll();
     if (command != null) {

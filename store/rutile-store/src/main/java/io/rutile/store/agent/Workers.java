@@ -44,9 +44,7 @@ public final class Workers {
   private final Pool fetches = new Pool("log-fetch", FETCHERS);
   private final Pool scans = new Pool("scan", SCANNERS);
 
-  /**
-   * @param builders how many snapshots are built at a time
-   */
+  /** Creates the pools, with {@code builders} threads for building snapshots. */
   public Workers(int builders) {
     this.builds = new Pool("snap-generator", builders);
   }

@@ -73,7 +73,7 @@ final class AdminExecutor {
         case PrepareMerge -> prepareMerge(entry, admin.getPrepareMerge());
         case RollbackMerge -> rollbackMerge(entry, admin.getRollbackMerge());
         case UpdateGcPeer, InvalidAdmin ->
-            refused(entry, RegionErrors.staleCommand()); // on every peer
+            refused(entry, RegionErrors.staleCommand()); // Every peer rejects these alike.
         case ChangePeer, ChangePeerV2, BatchSwitchWitness, CommitMerge, UNRECOGNIZED ->
             throw new UnknownEntryException("admin command type " + admin.getCmdTypeValue());
       };
@@ -83,8 +83,8 @@ final class AdminExecutor {
   }
 
   /**
-   * Why an admin command is rejected, or null. A merge source accepts only RollbackMerge, and a
-   * region in flashback is neither split nor moved.
+   * Returns the error that rejects an admin command, or null. A merge source accepts only
+   * RollbackMerge, and a region in flashback is neither split nor moved.
    */
   @Nullable RegionErrorException refusal(RaftRequestHeader header, AdminCmdType type) {
     Region current = region.image().region();
@@ -272,7 +272,7 @@ final class AdminExecutor {
   }
 
   private static BatchSplitRequest single(AdminRequest admin) {
-    @SuppressWarnings("deprecation") // the legacy single split, which old logs may contain
+    @SuppressWarnings("deprecation") // Old logs may contain the legacy single split.
     var split = admin.getSplit();
     @SuppressWarnings("deprecation")
     boolean right = split.getRightDerive();

@@ -42,6 +42,8 @@ public sealed interface AdminOutcome {
       implements AdminOutcome {}
 
   /**
+   * A split was applied.
+   *
    * @param created the new regions whose local peer this split created
    */
   record Split(long index, long term, SplitPlan plan, RegionImage image, List<Region> created)
@@ -64,7 +66,7 @@ public sealed interface AdminOutcome {
   /**
    * ComputeHash was applied: the region's data as of this entry is being hashed.
    *
-   * @param context selects the method, see {@link HashMethod}
+   * @param context the encoded hash method; see {@link HashMethod}
    */
   record HashRequested(long index, long term, ByteString context) implements AdminOutcome {}
 

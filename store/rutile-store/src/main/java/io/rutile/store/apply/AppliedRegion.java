@@ -459,7 +459,7 @@ final class AppliedRegion implements EntryReader.Visitor {
         : List.of();
   }
 
-  /** Why the region's state forbids the write, or null. */
+  /** Returns an error if the region's state forbids the write, otherwise null. */
   private @Nullable RegionErrorException refusal(long flags) {
     if (FlashbackRules.rejectsWrite(inFlashback, flags)) {
       return inFlashback

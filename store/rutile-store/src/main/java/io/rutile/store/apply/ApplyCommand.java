@@ -40,8 +40,9 @@ public sealed interface ApplyCommand {
   /**
    * Applies the next committed entries.
    *
-   * @param committedNanos when the store loop found them committed
-   * @param durableIndex the last entry that is durable in the local log; a leader applies beyond it
+   * @param committedNanos when the store loop learned that they were committed
+   * @param durableIndex the last entry that is durable in the local log; a leader may apply beyond
+   *     it
    */
   record Commit(
       long regionId,

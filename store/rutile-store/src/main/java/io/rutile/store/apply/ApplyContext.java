@@ -38,7 +38,7 @@ final class ApplyContext {
     this.batch = services.engine().newWriteBatch();
   }
 
-  /** Returns how many puts came before this one. */
+  /** Counts a put, and returns the previous count. */
   long countPut() {
     return puts++;
   }
@@ -79,7 +79,7 @@ final class ApplyContext {
     completions.add(new Completion(write, error));
   }
 
-  /** Runs on the worker once the current batch is written, even if that is empty. */
+  /** Runs the task on the worker once the current batch is written, even if the batch is empty. */
   void afterWrite(Runnable task) {
     afterWrite.add(task);
   }

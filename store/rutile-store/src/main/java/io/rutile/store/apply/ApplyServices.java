@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * @param results buffers a region's progress for the loop that owns its peer
  * @param resultsFlush sends the buffered results
  * @param listener receives all other events for peers
- * @param scan runs a region scan off the worker
- * @param install runs the replacement of a region's data off the worker
+ * @param scan runs a region scan on another thread
+ * @param install replaces a region's data on another thread
  * @param imports the SSTs that entries refer to
  */
 public record ApplyServices(

@@ -77,7 +77,7 @@ public final class ConsistencyHash {
         && Long.compareUnsigned(collectedUpTo.getAsLong(), safePoint) <= 0;
   }
 
-  /** Reads everything in the region's range; blocks on the disk. */
+  /** Hashes all data in the region's range. Blocks on disk. */
   public static byte[] of(EngineReader data, Region region, long safePoint, RecordReader records) {
     return regionHash(data, region, safePoint, records).hash();
   }
@@ -139,7 +139,7 @@ public final class ConsistencyHash {
     try {
       records.readWrite(value);
     } catch (CorruptionException e) {
-      add(key, value); // Not a version after all.
+      add(key, value); // The record is not an MVCC version.
       return false;
     }
     if (!records.changesValue()) {

@@ -235,7 +235,7 @@ final class EntryReader {
   private byte[] readDataKey(CodedInputStream in) throws IOException {
     int length = in.readRawVarint32();
     int offset = in.getTotalBytesRead();
-    in.skipRawBytes(length); // rejects a length beyond the end of the entry
+    in.skipRawBytes(length); // Throws if the length exceeds the entry.
     byte[] key = new byte[length + 1];
     key[0] = DataKeys.PREFIX;
     data.substring(offset, offset + length).copyTo(key, 1);

@@ -33,13 +33,19 @@ final class IngestCheck {
     }
   }
 
-  /** Checks conf_ver too, since a peer that was added after the upload lacks the file. */
+  /**
+   * Whether the SST has the region's epoch. Checks conf_ver too, since a peer that was added after
+   * the upload lacks the file.
+   */
   static boolean isOfEpoch(SSTMeta file, RegionImage image) {
     RegionEpoch epoch = file.getRegionEpoch();
     return epoch.getVersion() == image.version() && epoch.getConfVer() == image.confVer();
   }
 
-  /** Why the region rejects the file, or null. Does not check the epoch. */
+  /**
+   * Returns an error if the region cannot ingest the file, otherwise null. Does not check the
+   * epoch.
+   */
   static @Nullable RegionErrorException refusal(SSTMeta file, RegionImage image) {
     if (file.getUuid().size() != UUID_BYTES) {
       return invalid("invalid SST UUID length: " + file.getUuid().size() + " bytes");

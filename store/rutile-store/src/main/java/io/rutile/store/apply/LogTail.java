@@ -48,7 +48,7 @@ public final class LogTail implements EntryReader.Visitor {
     this.minConfVer = region.getRegionEpoch().getConfVer();
   }
 
-  /** Adds the writes that follow {@code applied} to the batch, and describes the result. */
+  /** Adds the writes that follow {@code applied} to the batch, and returns the updated remnant. */
   public static Remnant replay(RaftLog log, Remnant applied, WriteBatch batch) {
     long regionId = applied.getRegion().getId();
     LogTail tail = new LogTail(applied.getRegion(), batch);

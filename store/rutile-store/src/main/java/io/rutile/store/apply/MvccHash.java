@@ -47,9 +47,7 @@ final class MvccHash {
     this.safePoint = safePoint;
   }
 
-  /**
-   * @param collected the leader's GC safe point
-   */
+  /** Builds the ComputeHash context from the leader's GC safe point. */
   static ByteString context(long collected) {
     long safePoint = TimeStamp.compose(TimeStamp.physicalMillis(collected) + WINDOW_MILLIS, 0);
     return ByteString.copyFrom(
@@ -142,7 +140,7 @@ final class MvccHash {
   }
 
   private void addLock(byte[] key, byte[] value) {
-    if (!isOld(records.lockStartTs(value))) { // TiKV hashes no shared locks either
+    if (!isOld(records.lockStartTs(value))) { // TiKV does not hash shared locks either.
       add(checksum, key, value);
       add(older, key, value);
     }

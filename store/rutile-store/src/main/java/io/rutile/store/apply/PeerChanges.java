@@ -145,7 +145,7 @@ public final class PeerChanges {
         }
       }
       case RemoveNode -> {
-        if (at < 0 || !peers.get(at).equals(wanted)) { // like TiKV, require the same role
+        if (at < 0 || !peers.get(at).equals(wanted)) { // As in TiKV, the role must match too.
           throw refused(
               region, "the region has no peer " + wanted.getId() + " in that role to remove");
         }

@@ -42,7 +42,7 @@ final class RawHash {
     return RegionHash.of(checksum.getValue());
   }
 
-  /** The region's stored state, which TiKV hashes last in either method. */
+  /** Adds the region's stored state to the checksum. TiKV hashes it last in both methods. */
   static void addState(CRC32 checksum, EngineReader data, long regionId) {
     byte[] key = LocalKeys.regionState(regionId);
     checksum.update(key);

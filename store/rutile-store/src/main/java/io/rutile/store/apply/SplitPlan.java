@@ -24,6 +24,8 @@ import java.util.List;
 public record SplitPlan(List<Region> regions, int derivedIndex) {
 
   /**
+   * Computes the result of a split.
+   *
    * @throws RegionErrorException unless the keys are ascending and strictly inside the region, and
    *     each new region has an ID for every peer
    */

@@ -27,9 +27,7 @@ public final class DiskActivity {
   /** When the operations in flight began, oldest first, for each kind. */
   private final List<ArrayDeque<Long>> inFlight = new ArrayList<>();
 
-  /**
-   * @param slow log writes that take this long raise the slow score
-   */
+  /** Creates a tracker in which log writes that take at least {@code slow} raise the slow score. */
   public DiskActivity(Clock clock, Duration slow) {
     this.clock = clock;
     this.slowScore = new SlowScore(slow.toNanos(), clock.monotonicNanos());
@@ -47,7 +45,7 @@ public final class DiskActivity {
     }
   }
 
-  /** Returns the time to pass to {@link #end}. */
+  /** Records the start of an operation, and returns the start time to pass to {@link #end}. */
   public synchronized long begin(Io io) {
     long now = clock.monotonicNanos();
     inFlight.get(io.ordinal()).add(now);
@@ -82,7 +80,7 @@ public final class DiskActivity {
     return slowScore.hasRecurringSlowWrites(clock.monotonicNanos());
   }
 
-  /** From 1 (healthy) to 100. */
+  /** Returns the slow score, from 1 (healthy) to 100. */
   public synchronized int slowScore() {
     return slowScore.value(clock.monotonicNanos(), pendingWriteNanos());
   }

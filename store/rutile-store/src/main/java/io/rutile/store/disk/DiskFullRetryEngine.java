@@ -18,9 +18,7 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
   private final StoreDisk disk;
   private final DiskActivity activity;
 
-  /**
-   * @param engine owned and closed by the caller
-   */
+  /** Wraps {@code engine}, which the caller still owns and closes. */
   public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
     this.disk = disk;

@@ -30,8 +30,10 @@ final class SlowScore {
   private long updatedNanos;
 
   /**
+   * Creates a healthy score.
+   *
    * @param slowNanos the duration from which a write counts as slow
-   * @param nowNanos monotonic time
+   * @param nowNanos the current monotonic time
    */
   SlowScore(long slowNanos, long nowNanos) {
     this.slowNanos = slowNanos;
@@ -70,9 +72,9 @@ final class SlowScore {
   }
 
   /**
-   * The score now; it is updated if the last update was long enough ago.
+   * Returns the score, after updating it if the update interval has passed.
    *
-   * @param pendingNanos age of the oldest write in flight
+   * @param pendingNanos the age of the oldest write in flight
    */
   int value(long nowNanos, long pendingNanos) {
     long elapsed = nowNanos - updatedNanos;

@@ -5,7 +5,10 @@ public final class StoreHealth {
   /** PD and clients avoid a store from this slow score on. */
   private static final int SLOW = 80;
 
-  /** Ordered from best to worst. A store that is not FIT declines leader transfers. */
+  /**
+   * The store's condition, from best to worst. A store that is not {@link #FIT} declines leader
+   * transfers.
+   */
   public enum Condition {
     FIT,
     /** Catching up and warming up, after a restart or one of the conditions below. */
@@ -14,7 +17,7 @@ public final class StoreHealth {
     WITHOUT_PD,
     /** A write has exceeded the stall timeout: the leaders of active regions move. */
     STALLED,
-    /** The disk has not responded for much longer: all leaders move. */
+    /** The disk has not responded for several stall timeouts: all leaders move. */
     HUNG;
 
     public boolean isDiskStalled() {
@@ -58,8 +61,8 @@ public final class StoreHealth {
   }
 
   /**
-   * From 1 (healthy) to 100. A stall raises the score at once, but only sustained slowness raises
-   * it to 100, at which PD keeps leaders away from the store for half an hour.
+   * Returns the slow score, from 1 (healthy) to 100. A stall raises it at once, but only sustained
+   * slowness raises it to 100, at which PD keeps leaders away from the store for half an hour.
    */
   public int slowScore() {
     return Math.max(condition.isDiskStalled() ? SLOW : 1, disk.slowScore());

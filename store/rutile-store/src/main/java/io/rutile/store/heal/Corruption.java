@@ -19,7 +19,7 @@ sealed interface Corruption {
   /** What was found, for the operator. */
   String cause();
 
-  /** The region keys in which every replica has to be replaced. */
+  /** The key range in which all local replicas must be replaced. */
   KeyRange range();
 
   /** The metric label. */
@@ -47,7 +47,10 @@ sealed interface Corruption {
 
   /** An SST file of region data. */
   record OfFile(CorruptFile file, KeyRange range) implements Corruption {
-    /** The file's largest key is deleted separately, since its successor is not a valid bound. */
+    /**
+     * Deletes the file's key range. The largest key is deleted separately, since its successor is
+     * not a valid bound.
+     */
     void deleteKeys(WriteBatch batch) {
       byte[] start = DataKeys.of(range.start());
       byte[] end = DataKeys.endOf(range.end());
@@ -71,7 +74,10 @@ sealed interface Corruption {
     }
   }
 
-  /** A replica that cannot be read although its SST files are sound: a value in a blob file. */
+  /**
+   * A replica that is unreadable although its SST files are intact, because a value in a blob file
+   * is corrupt.
+   */
   record Unreadable(KeyRange range, String cause) implements Corruption {
     @Override
     public String type() {
@@ -91,7 +97,7 @@ sealed interface Corruption {
    * An SST file that holds the store's metadata. All replicas are moved away, and the store is
    * rebuilt.
    *
-   * @param obstacle why the rebuild would be refused, or null if it is possible
+   * @param obstacle the reason why the store cannot be rebuilt, or null if it can
    */
   record OfMetadata(CorruptFile file, @Nullable String obstacle) implements Corruption {
     @Override

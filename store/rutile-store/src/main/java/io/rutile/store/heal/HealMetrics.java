@@ -18,7 +18,7 @@ final class HealMetrics {
             "rutile_corruption_removed_total",
             "Corrupt files and replicas removed from this store.",
             "type");
-    // Export zeros, which an alert on an increase needs.
+    // Export the series at zero, so that alerts on an increase fire for the first event.
     for (String type : List.of("sst", "blob", "replica", "metadata")) {
       found.labels(type);
       repaired.labels(type);

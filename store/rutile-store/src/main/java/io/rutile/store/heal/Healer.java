@@ -44,12 +44,12 @@ import org.slf4j.LoggerFactory;
  * Confirms and repairs corruption:
  *
  * <ol>
- *   <li>It confirms a suspicion and {@linkplain Quarantine quarantines} the key range.
+ *   <li>It confirms suspected corruption and {@linkplain Quarantine quarantines} the key range.
  *   <li>It keeps asking the replicas in that range to transfer their leadership.
  *   <li>The store heartbeat reports them to PD, which moves or removes them where that is safe.
  *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
- *       If the file holds the store's own records, the whole store is rebuilt instead. While the
- *       rebuild would be refused, nothing is quarantined.
+ *       If the file holds the store's own records, the whole store is rebuilt instead. While a
+ *       rebuild is not possible, nothing is quarantined.
  *   <li>If there was no spare store, PD adds new peers here, with new IDs.
  * </ol>
  *
@@ -73,11 +73,13 @@ public final class Healer implements Agent {
   private static final long UNREADABLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
+   * The healer's dependencies.
+   *
    * @param evacuate asks a region's leader to transfer leadership to another voter
    * @param background runs a compaction
    * @param compare starts a consistency check of a region, if this store leads it
-   * @param rebuildObstacle why a rebuild of the store would be refused
-   * @param stateDir where the list of corrupt data is kept
+   * @param rebuildObstacle supplies the reason, if any, why the store cannot be rebuilt
+   * @param stateDir the directory of the {@link QuarantineFile}
    */
   public record Parts(
       KvEngine engine,
@@ -122,8 +124,9 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Rechecks the data that was corrupt before the restart, and restores the verdicts, which only
-   * the other replicas could verify. Call it once the peers are loaded, before the first iteration.
+   * Rechecks the data that was corrupt before the restart. Diverged replicas are quarantined again
+   * without a check, which would need the other replicas. Call it once the peers are loaded, before
+   * the first iteration.
    */
   public void restore() {
     if (!saved.load()) {
@@ -200,8 +203,8 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Every store that saw a mismatch schedules the recheck, since any of them may be the leader by
-   * then.
+   * Handles the results of consistency checks. Every store that saw a mismatch schedules the
+   * recheck, since any of them may be the leader by then.
    */
   private void takeVerdicts(long now) {
     for (Long id = quarantine.takeDisputed(); id != null; id = quarantine.takeDisputed()) {
@@ -223,7 +226,10 @@ public final class Healer implements Agent {
     }
   }
 
-  /** A corrupt file may also vanish by itself, when its range is destroyed or was compacted. */
+  /**
+   * Updates the list of corrupt files from the engine. A corrupt file may also disappear when its
+   * range is destroyed or compacted.
+   */
   private void inspectFiles() {
     List<CorruptFile> corrupt = engine.integrity().verifySuspects();
     List<Corruption> files =
@@ -233,7 +239,7 @@ public final class Healer implements Agent {
     files.forEach(this::add);
     for (Corruption old : outdated) {
       if (corrupt.contains(fileOf(old))) {
-        forget(old); // only the obstacle to a rebuild has changed
+        forget(old); // The file is still corrupt; only the rebuild blocker has changed.
       } else {
         release(old);
       }
@@ -364,8 +370,8 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Rows move between peers and remnants in both directions, so the directory is checked both
-   * before and after the remnants.
+   * Whether the store has neither peers nor remnants. Data moves between the two in both
+   * directions, so the directory is checked before and after the remnants.
    */
   private boolean holdsNoRows() {
     return parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
@@ -424,14 +430,20 @@ public final class Healer implements Agent {
     }
   }
 
-  /** A store with corrupt metadata that cannot be rebuilt might not start again. */
+  /**
+   * Requests an engine reopen to drop corrupt files, unless the store has corrupt metadata and
+   * cannot be rebuilt, since it might not start again.
+   */
   private void reopenToDropFiles() {
     if (!awaitingClose.isEmpty() && known.stream().allMatch(Corruption::isRepairable)) {
       quarantine.needReopen();
     }
   }
 
-  /** Blob GC fails on a corrupt value until a compaction has dropped its key. */
+  /**
+   * Compacts the range, because blob GC fails on a corrupt value until a compaction has dropped its
+   * key.
+   */
   private void compact(KeyRange range) {
     try {
       for (Cf cf : Cf.data()) {

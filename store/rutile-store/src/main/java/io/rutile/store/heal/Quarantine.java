@@ -44,8 +44,8 @@ public final class Quarantine {
   private volatile List<Corruption> known = List.of();
 
   /**
-   * By region, the epoch version at which a read hit corruption. A split may move the bad data to
-   * another region.
+   * Maps each region to the epoch version at which a read hit corruption. A split may move the bad
+   * data to another region.
    */
   private final Map<Long, Long> failedReads = new ConcurrentHashMap<>();
 
@@ -153,7 +153,8 @@ public final class Quarantine {
   }
 
   /**
-   * Whether a range was not outvoted, and can be read in full within two attempts. Blocks on disk.
+   * Whether a range has not diverged from the majority, and can be read in full within two
+   * attempts. Blocks on disk.
    */
   public boolean isIntact(EngineReader engine, KeyRange range) {
     return known.stream()
@@ -191,9 +192,9 @@ public final class Quarantine {
   }
 
   /**
-   * The regions whose local replicas have to be replaced, in ID order. Merge targets are included:
-   * a replica that missed its merge is unknown to PD and waits for its target's snapshot, which the
-   * quarantine refuses.
+   * Returns the regions whose local replicas must be replaced, in ID order. Merge targets are
+   * included: a replica that missed its merge is unknown to PD and waits for its target's snapshot,
+   * which the quarantine rejects.
    */
   public List<Long> regionIds() {
     TreeSet<Long> ids = new TreeSet<>();
@@ -216,7 +217,7 @@ public final class Quarantine {
     return known.isEmpty();
   }
 
-  /** Increases just before corruption is added or released. */
+  /** Returns a counter that increases just before corruption is added or released. */
   public long version() {
     return version.get();
   }

@@ -49,8 +49,8 @@ final class QuarantineFile {
   private boolean failing;
 
   /**
-   * The file's lines for each verdict. They are kept after the peer is removed, since its rows may
-   * stay as a remnant.
+   * The file's lines for each diverged or unreadable replica. They are kept after the peer is
+   * removed, since its rows may stay as a remnant.
    */
   private final Map<Corruption, Set<String>> verdicts = new HashMap<>();
 
@@ -58,7 +58,9 @@ final class QuarantineFile {
     this.path = directory.resolve(NAME);
   }
 
-  /** Returns whether the file lists anything. A store starts even if it cannot be read. */
+  /**
+   * Loads the file, and returns whether it lists anything. A read failure does not prevent startup.
+   */
   boolean load() {
     try {
       stored = new TreeSet<>(new String(Files.readAllBytes(path), US_ASCII).lines().toList());
@@ -86,8 +88,8 @@ final class QuarantineFile {
   }
 
   /**
-   * Restores the verdicts on the peer that left this remnant. They stay listed until they are
-   * released.
+   * Returns the corruption recorded for the peer that left this remnant. It stays listed until it
+   * is released.
    */
   List<Corruption> verdictsOn(Region remnant) {
     KeyRange range =
@@ -108,7 +110,10 @@ final class QuarantineFile {
     return found;
   }
 
-  /** Writes only what has changed. A failure does not hold up the repair; the next call retries. */
+  /**
+   * Rewrites the file if the list has changed. A failure does not block the repair; the next call
+   * retries.
+   */
   void save(List<Corruption> known, RegionDirectory directory) {
     verdicts.keySet().retainAll(known);
     NavigableSet<String> lines = new TreeSet<>();

@@ -15,7 +15,7 @@ final class ReplicaProbe {
 
   private ReplicaProbe() {}
 
-  /** The corruption that the read hit, or null. */
+  /** Reads the range, and returns the corruption error that it hit, or null. */
   static @Nullable EngineException run(EngineReader engine, KeyRange range) {
     byte[] start = DataKeys.of(range.start());
     byte[] end = DataKeys.endOf(range.end());

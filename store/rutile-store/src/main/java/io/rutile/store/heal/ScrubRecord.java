@@ -15,7 +15,7 @@ import java.util.Arrays;
  * @param startedMillis when the running or last scrub started; 0 if none has
  * @param position the name of the last verified file, or the start key of the next region
  */
-// Never compared.
+// Instances are never compared.
 @SuppressWarnings("ArrayRecordComponent")
 record ScrubRecord(long startedMillis, long finishedMillis, Phase phase, byte[] position) {
   private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class Scrubber implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-  /** A store that was never scrubbed first gets time to settle. */
+  /** The delay after startup before a store's first scrub. */
   private static final long FIRST_DELAY_NANOS = TimeUnit.HOURS.toNanos(1);
 
   /** How soon an idle scrubber notices a changed interval. */
@@ -56,11 +56,16 @@ public final class Scrubber implements Agent {
    */
   private static final long MIN_STEP_BYTES = 1 << 20;
 
-  /** File numbers have leading zeros only up to six digits. */
+  /**
+   * Orders file names by number. Length comes first, because numbers are zero-padded only to six
+   * digits.
+   */
   private static final Comparator<String> FILE_ORDER =
       Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
   /**
+   * The scrubber's dependencies.
+   *
    * @param compare runs a region's consistency check; completes once this store has hashed its
    *     replica
    */
@@ -205,7 +210,7 @@ public final class Scrubber implements Agent {
       long upNanos = clock.monotonicNanos() - openedNanos;
       return upNanos >= Math.min(FIRST_DELAY_NANOS, TimeUnit.MILLISECONDS.toNanos(intervalMillis));
     }
-    // A start in the far future was recorded by a wrong clock.
+    // A start time far in the future means that the clock was wrong, so it also counts as due.
     return Math.abs(clock.wallMillis() - record.startedMillis()) >= intervalMillis;
   }
 
@@ -221,7 +226,7 @@ public final class Scrubber implements Agent {
     LOG.atInfo().addKeyValue("requested", requested).log("scrub started");
   }
 
-  /** Sizes the whole scrub, and finds what is left of it after a restart. */
+  /** Computes the scrub's total size, and the work that remains after a restart. */
   private void plan() {
     files.clear();
     totalBytes = 0;
@@ -265,8 +270,8 @@ public final class Scrubber implements Agent {
   }
 
   /**
-   * The last region has no next key to save, so a flag marks it as done. After a restart it is
-   * merely checked again.
+   * Starts a consistency check of the next region. The last region has no next key to save, so a
+   * flag marks it as done, and it is checked again after a restart.
    */
   private void compareNextRegion() {
     RegionImage next =

@@ -25,12 +25,12 @@ final class GrantedSupport {
     this.epochs = epochs;
   }
 
-  /** Null while there is no support. */
+  /** Returns the current grant, or null if there is no support. */
   @Nullable SupportGrant grant() {
     return grant;
   }
 
-  /** 0 while there is no support. */
+  /** Returns the current epoch, or 0 if there is no support. */
   long epoch() {
     return grant == null ? 0 : grant.getEpoch();
   }
@@ -59,6 +59,8 @@ final class GrantedSupport {
   }
 
   /**
+   * Withdraws support if the promise has expired.
+   *
    * @param patienceNanos how long to wait for the next request, if that is longer than the promise
    */
   void tick(long patienceNanos) {

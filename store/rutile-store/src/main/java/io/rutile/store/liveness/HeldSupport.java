@@ -16,7 +16,7 @@ final class HeldSupport {
   private long releasedEpoch;
   private LeaseBound bound = new LeaseBound();
 
-  /** Grants that answer requests up to this time are outdated. */
+  /** Grants for requests that were sent at or before this time are stale. */
   private long answeredNanos;
 
   private long doubts;
@@ -50,7 +50,7 @@ final class HeldSupport {
     return bound;
   }
 
-  /** Returns whether the grant renewed the support. */
+  /** Handles a grant, and returns whether it renewed the support. */
   boolean onGrant(SupportGrant grant, long nowNanos, long timeoutNanos) {
     long sentNanos = grant.getRequest().getSentNanos();
     if (grant.getRequest().getIncarnation() != incarnation || sentNanos - answeredNanos <= 0) {

@@ -28,11 +28,13 @@ public final class LivenessView {
   }
 
   /**
-   * @param late whether the neighbor has been silent for longer than both the timeout and its
-   *     patience, in any state
-   * @param heldEpoch the epoch of the neighbor's current or last support for this store, 0 for none
-   * @param grantedEpoch the epoch of this store's support for the neighbor, 0 while there is none
-   * @param suspects stores whose leaders the neighbor considers failed
+   * The published status of one neighbor.
+   *
+   * @param late whether the neighbor has been silent for longer than both the timeout and its grace
+   *     period, in any state
+   * @param heldEpoch the epoch of the neighbor's current or last support for this store, or 0
+   * @param grantedEpoch the epoch of this store's support for the neighbor, or 0
+   * @param suspects the stores whose leaders the neighbor considers failed
    * @param downSinceNanos the time of the last round trip, if the neighbor is down
    */
   record Standing(
@@ -70,7 +72,10 @@ public final class LivenessView {
     return neighbors.containsKey(storeId);
   }
 
-  /** The end of a store's promise. It ends for good when that support is lost or changes epoch. */
+  /**
+   * Returns the expiry of a store's support. The bound ends permanently when that support is lost
+   * or changes epoch.
+   */
   public LeaseBound bound(long storeId) {
     return of(storeId).bound();
   }
@@ -114,7 +119,7 @@ public final class LivenessView {
     return of(storeId).suspects().contains(suspectId);
   }
 
-  /** Zero for a store that is not {@link State#DOWN}. */
+  /** Returns how long the store has been {@link State#DOWN}, or zero if it is not. */
   public Duration downFor(long storeId, long nowNanos) {
     Standing standing = of(storeId);
     return standing.state() == State.DOWN

@@ -57,7 +57,9 @@ final class Neighbor {
   }
 
   /**
-   * @param standingDown whether this store wants no support
+   * Handles a heartbeat from the neighbor.
+   *
+   * @param standingDown whether this store is giving up its leaders, and so requests no support
    */
   void onHeartbeat(Heartbeat heartbeat, boolean standingDown) {
     timeoutNanos = Math.max(ownTimeoutNanos, heartbeat.getTimeoutNanos());
@@ -85,7 +87,7 @@ final class Neighbor {
     renewedNanos = clock.monotonicNanos();
   }
 
-  /** The neighbor does not serve heartbeats. */
+  /** Marks the neighbor as one that does not implement liveness heartbeats. */
   void onUnsupported() {
     legacy = true;
     release();
@@ -98,7 +100,7 @@ final class Neighbor {
     }
   }
 
-  /** Whether the neighbor has ever granted support, and still takes part. */
+  /** Whether the neighbor has ever granted support, and still uses store liveness. */
   boolean hasAnswered() {
     return held.epoch() != 0 && !legacy;
   }

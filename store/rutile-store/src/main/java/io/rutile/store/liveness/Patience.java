@@ -3,12 +3,12 @@ package io.rutile.store.liveness;
 import java.time.Duration;
 
 /**
- * The extra time for which neighbors keep supporting this store when it is silent, if it has
- * recently stalled or been cut off. Failing over thousands of leaders is itself load, so on
+ * The grace period for which neighbors keep supporting this store when it is silent, if it has
+ * recently stalled or been partitioned. Failing over thousands of leaders is itself load, so on
  * overloaded machines each false alarm would cause the next.
  *
- * <p>A store asks for patience only for its own leaders, so a healthy store's leaders still fail
- * over immediately. Patience delays withdrawal and release, but no lease relies on it.
+ * <p>A store requests a grace period only for its own leaders, so a healthy store's leaders still
+ * fail over immediately. The grace period delays withdrawal and release, but no lease relies on it.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -30,7 +30,8 @@ final class Patience {
   }
 
   /**
-   * Records a silence once it has ended, unless it was an outage longer than the maximum patience.
+   * Records a silence once it has ended, unless it was an outage longer than the maximum grace
+   * period.
    *
    * @param silenceNanos how long this store has gone without responses from a majority
    */
@@ -46,7 +47,10 @@ final class Patience {
     lastSilenceNanos = silenceNanos;
   }
 
-  /** Twice the longest recent silence; less than the timeout for a healthy store. */
+  /**
+   * Returns the grace period: twice the longest recent silence. For a healthy store it is less than
+   * the timeout.
+   */
   long nanos() {
     return Math.max(current, previous);
   }

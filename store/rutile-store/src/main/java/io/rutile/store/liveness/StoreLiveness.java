@@ -55,9 +55,11 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
+   * This store's identity and liveness settings.
+   *
    * @param incarnation a random number that differs after every restart
-   * @param timeout zero when the store does not take part
-   * @param maxTimeout the limit of {@link Patience}
+   * @param timeout the liveness timeout, or zero if store liveness is disabled
+   * @param maxTimeout the maximum {@link Patience}
    * @param notice how long a follower still withholds its vote after {@link #doubt}
    */
   public record Identity(
@@ -101,7 +103,8 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
-   * Connects it to the rest of the store, which is built later. Call before the first iteration.
+   * Sets the callbacks into the rest of the store, which is built later. Call before the first
+   * iteration.
    */
   public void attach(Host store) {
     host = store;
@@ -136,7 +139,7 @@ public final class StoreLiveness implements Agent {
     }
   }
 
-  /** A store has refused heartbeats as unimplemented. */
+  /** Reports that a store has rejected heartbeats as unimplemented. */
   public void onUnsupported(long storeId) {
     offer(new Input.Unsupported(storeId));
   }
@@ -285,7 +288,8 @@ public final class StoreLiveness implements Agent {
   }
 
   private static Long2ObjectHashMap<Standing> newStandings() {
-    return new Long2ObjectHashMap<>(8, 0.65f, false); // no cached iterators: many threads read it
+    return new Long2ObjectHashMap<>(
+        8, 0.65f, false); // Disable iterator caching, because many threads read the map.
   }
 
   private boolean isMajorityFit() {

@@ -17,7 +17,7 @@ import java.util.List;
  */
 public record EncodedAppends(
     List<LogAppend> appends, RaftLogBatch changes, long leaderBytes, long followerBytes) {
-  /** Estimates of what the log adds to the entries. */
+  /** Estimates of the log's encoding overhead. */
   private static final int APPEND_OVERHEAD_BYTES = 96;
 
   private static final int ENTRY_OVERHEAD_BYTES = 8;

@@ -14,7 +14,9 @@ import java.util.PriorityQueue;
  * <p>Owned by: the store loop.
  */
 final class FailoverQueue {
-  /** Enough to share log syncs and frames, few enough to finish in milliseconds. */
+  /**
+   * High enough to share log syncs and network frames, and low enough to finish in milliseconds.
+   */
   private static final int ELECTIONS_MAX = 128;
 
   private record Attempt(long dueNanos, Peer peer) {}
@@ -22,7 +24,7 @@ final class FailoverQueue {
   private final PriorityQueue<Attempt> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Attempt::dueNanos));
 
-  /** Elections in flight, each with the time at which it is given up. */
+  /** The elections in flight, each with its deadline. */
   private final List<Attempt> electing = new ArrayList<>();
 
   void onLivenessChanged(Peer peer) {

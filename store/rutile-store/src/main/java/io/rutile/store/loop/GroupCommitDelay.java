@@ -30,6 +30,8 @@ final class GroupCommitDelay {
   }
 
   /**
+   * Starts the delay that follows a write.
+   *
    * @param loops the mailboxes that have just been sent the write's result
    */
   static GroupCommitDelay after(

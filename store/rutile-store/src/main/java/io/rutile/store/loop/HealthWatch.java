@@ -39,14 +39,17 @@ final class HealthWatch implements Agent {
   /** Stall timeouts after which a disk counts as hung. */
   private static final int HUNG_TIMEOUTS = 5;
 
-  /** A returning store's sweep visits every follower, so a large store sweeps less often. */
+  /**
+   * Scales the sweep interval of a recovering store. Each sweep visits every follower, so a large
+   * store sweeps less often.
+   */
   private static final long FOLLOWER_PACE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
   private static final long LOOP_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long DATA_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long PD_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Longer than PD takes to elect another leader. */
+  /** PD counts as unreachable after this long, which exceeds a PD leader election. */
   private static final long PD_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final StoreContext store;
@@ -70,6 +73,8 @@ final class HealthWatch implements Agent {
   private Backlog backlog = Backlog.NONE;
 
   /**
+   * Creates the monitor.
+   *
    * @param blocked called when a store loop becomes blocked or unblocked; a blocked loop cannot
    *     transfer its leaders
    */
@@ -152,7 +157,8 @@ final class HealthWatch implements Agent {
   }
 
   /**
-   * Reads and buffered writes do not show that the data disk hangs, so it is synced periodically.
+   * Probes the data disk and PD periodically. The disk probe is a sync, because reads and buffered
+   * writes do not reveal a hang.
    */
   private void probe(long now) {
     if (now - dataProbedNanos >= DATA_PROBE_NANOS && probingData.compareAndSet(false, true)) {

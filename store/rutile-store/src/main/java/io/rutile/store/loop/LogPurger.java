@@ -38,6 +38,8 @@ final class LogPurger {
   private int ticks;
 
   /**
+   * Creates the purger.
+   *
    * @param force makes a region compact its log, if this store leads it
    */
   LogPurger(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer force) {
@@ -72,7 +74,10 @@ final class LogPurger {
     compactions.forEach(logWriter::offer);
   }
 
-  /** Rewriting a file's live entries needs space too. On a full disk, the next pass retries. */
+  /**
+   * Frees log files. Rewriting their live entries needs space too, so on a full disk it fails, and
+   * the next pass retries.
+   */
   private void purge(boolean forceDue) {
     long used = store.raftLog().usedBytes();
     long spare = Math.max(0, store.disk().availableBytes() - store.disk().reservedBytes());

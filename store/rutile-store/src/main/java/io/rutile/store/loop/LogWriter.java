@@ -18,7 +18,7 @@ import java.util.List;
  * <p>Owned by: the thread that is running it.
  */
 public final class LogWriter implements Agent {
-  /** A larger batch is worth a sync without a {@link GroupCommitDelay}. */
+  /** A batch of at least this size is synced without a {@link GroupCommitDelay}. */
   private static final long SMALL_BATCH_BYTES = 256 << 10;
 
   private final LogWriteBatch writes;

@@ -70,9 +70,9 @@ final class LoopLog {
     gathered.clear();
   }
 
-  /** False when the disk is full. */
+  /** Writes the batch on the loop's thread. Returns false if the disk is full. */
   private boolean writeInline(LogWriteBatch writes, EncodedAppends made) {
-    links.applies().forEach(Mailbox::wake); // committed entries must not wait for this sync
+    links.applies().forEach(Mailbox::wake); // Committed entries must not wait for this sync.
     try {
       writes.put(made);
       writes.write(true);

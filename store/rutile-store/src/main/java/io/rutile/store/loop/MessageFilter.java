@@ -150,7 +150,10 @@ final class MessageFilter {
     return Verdict.CREATE;
   }
 
-  /** An uninitialized peer that unsafe recovery has stopped leaves no tombstone. */
+  /**
+   * Whether unsafe recovery has stopped the target peer. This needs its own marker, because an
+   * uninitialized peer leaves no tombstone.
+   */
   private boolean wasStopped(RaftMessage message) {
     return Arrays.equals(
         store.engine().get(Cf.RAFT, LocalKeys.stoppedByRecovery(message.getRegionId())),

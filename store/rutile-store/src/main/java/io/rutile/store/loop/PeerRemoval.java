@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
 public final class PeerRemoval {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRemoval.class);
 
-  /** What becomes of the peer's rows. */
+  /** What to do with a removed peer's data. */
   enum Rows {
     KEEP,
-    /** For unsafe recovery: kept, with the unapplied writes of the log. */
+    /** Keep the data, and apply the log's unapplied writes to it. For unsafe recovery. */
     KEEP_WITH_LOG,
     DELETE
   }
@@ -41,8 +41,8 @@ public final class PeerRemoval {
   private PeerRemoval() {}
 
   /**
-   * Decides whether to keep the peer's rows. Those of a corrupt replica that a live leader has
-   * removed are deleted, so that they do not delay the repair.
+   * Decides whether to keep the peer's data. The data of a corrupt replica that a live leader has
+   * removed is deleted, so that it does not delay the repair.
    *
    * @param sameRange whether the peer is known not to have missed a split, which could leave it
    *     with the last copy of another region

@@ -42,7 +42,9 @@ final class PeerScheduler {
   private int ticksSincePatrol;
 
   /**
-   * @param enter runs a visit, unless the peer is gone by then
+   * Creates the scheduler.
+   *
+   * @param enter runs an action on a peer, unless the peer has been destroyed
    */
   PeerScheduler(
       StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> enter) {
@@ -97,7 +99,7 @@ final class PeerScheduler {
             - election.baseTick().toNanos());
   }
 
-  /** A tick of the loop itself. */
+  /** Called on each tick of the loop. Starts the periodic patrol when it is due. */
   void tick() {
     RaftstoreConfig config = store.config();
     Duration tick = config.election().baseTick();

@@ -41,8 +41,10 @@ final class PeerSweeps<P> {
   private long nextNanos = Long.MAX_VALUE;
 
   /**
-   * @param peers a live view
-   * @param enter runs a visit, unless the peer is gone by then
+   * Creates the sweeper.
+   *
+   * @param peers a live view of the loop's peers
+   * @param enter runs an action on a peer, unless the peer has been destroyed
    */
   PeerSweeps(Collection<P> peers, Clock clock, BiConsumer<P, Consumer<P>> enter) {
     this.peers = peers;

@@ -31,7 +31,7 @@ public final class RecoveredRegions {
   /**
    * Stores the region, and tells its loop to create the peer.
    *
-   * @param free whether the loop knows no peer of that region
+   * @param free whether the loop has no peer with that region ID
    */
   static void create(
       StoreContext store,
@@ -82,7 +82,7 @@ public final class RecoveredRegions {
     return false;
   }
 
-  /** The healer may be about to delete a quarantined range that is not in use. */
+  /** Whether a peer or remnant uses the range. If not, the healer may be about to delete it. */
   private static boolean isInUse(StoreContext store, KeyRange range) {
     return !store.directory().overlapping(range.start(), range.end()).isEmpty()
         || !Remnants.overlapping(store.engine(), range.start(), range.end()).isEmpty();
@@ -98,7 +98,10 @@ public final class RecoveredRegions {
         engine, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
   }
 
-  /** Deletes the rows around the remnants: earlier releases left some behind without a record. */
+  /**
+   * Deletes the data in the region that no remnant covers. Earlier releases left such data behind
+   * without a record.
+   */
   private static void clear(WriteBatch batch, Region region, List<Remnant> kept) {
     byte[] from = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();

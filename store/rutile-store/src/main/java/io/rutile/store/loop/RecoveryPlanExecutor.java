@@ -57,7 +57,9 @@ final class RecoveryPlanExecutor {
   private boolean running;
 
   /**
-   * @param report takes each report, on any thread
+   * Creates the executor.
+   *
+   * @param report receives each report, on any thread
    */
   RecoveryPlanExecutor(
       StoreContext store,
@@ -153,7 +155,7 @@ final class RecoveryPlanExecutor {
     }
   }
 
-  /** A loop's part of the report. Regions wake up, so that those with a quorum elect a leader. */
+  /** Reports one loop's peers. It also wakes them, so that regions with a quorum elect a leader. */
   static void describe(Collection<Peer> peers, StoreCommand.ReportPeers query) {
     List<PeerReport> reports = new ArrayList<>();
     List<Long> uninitialized = new ArrayList<>();
@@ -197,7 +199,10 @@ final class RecoveryPlanExecutor {
     report.accept(whole.setRanges(ranges).build());
   }
 
-  /** Reads from one engine snapshot, so that rows that are changing owner are not missed. */
+  /**
+   * Adds the remnants, stopped peers and changing regions. Reads from one engine snapshot, so that
+   * data that is changing owner is not missed.
+   */
   private void addStored(List<PeerReport> peers, RangeReport.Builder ranges) {
     Map<Long, Long> versions = new HashMap<>();
     for (PeerReport peer : peers) {
@@ -217,7 +222,10 @@ final class RecoveryPlanExecutor {
     }
   }
 
-  /** Scans all of the store's records, so that corruption is found now and not in a later stage. */
+  /**
+   * Adds the peers that recovery has stopped. Scans all of the store's records, so that corruption
+   * is found now and not in a later stage.
+   */
   private static void addStopped(EngineSnapshot snapshot, RangeReport.Builder ranges) {
     try (EngineIterator it =
         snapshot.iterator(Cf.RAFT, new byte[] {0}, DataKeys.of(Bytes.EMPTY), ReadOptions.DEFAULT)) {

@@ -34,7 +34,7 @@ final class RemnantSweep {
   private static final Logger LOG = LoggerFactory.getLogger(RemnantSweep.class);
   private static final long PAGE_BYTES = 256 << 10;
 
-  /** Remnants that already existed at a point in time. */
+  /** A page of remnants, all of which already existed at {@code sinceNanos}. */
   private record Page(List<Remnant> remnants, long sinceNanos) {}
 
   private final StoreContext store;
@@ -153,7 +153,7 @@ final class RemnantSweep {
     }
   }
 
-  /** Continues after the last page, so that remnants which must stay do not hold up the others. */
+  /** Loads the page after the last one, so that remnants that must stay do not block the others. */
   private void nextPage() {
     List<Remnant> last = page.remnants();
     List<Remnant> next = List.of();

@@ -25,6 +25,8 @@ final class ShutdownDrain {
   }
 
   /**
+   * Starts the drain.
+   *
    * @param whenDone runs when no region is left that another store could lead
    */
   void begin(Runnable whenDone) {

@@ -11,8 +11,9 @@ import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a leader's snapshot precheck, so that it builds no snapshot that this store would reject.
- * A passed precheck reserves a slot for a while. The peer need not exist yet. Stateless.
+ * Responds to a leader's snapshot precheck, so that the leader builds no snapshot that this store
+ * would reject. A passed precheck temporarily reserves a slot. The peer need not exist yet.
+ * Stateless.
  */
 final class SnapshotAdmission {
   private SnapshotAdmission() {}
@@ -40,7 +41,10 @@ final class SnapshotAdmission {
         .build();
   }
 
-  /** Uses the region's last known range on this store, since a precheck carries none. */
+  /**
+   * Whether the region is quarantined, judging by its last known range on this store, since a
+   * precheck carries no range.
+   */
   private static boolean isQuarantined(long regionId, StoreContext store) {
     if (!store.directory().isQuarantined(Bytes.EMPTY, Bytes.EMPTY)) {
       return false;

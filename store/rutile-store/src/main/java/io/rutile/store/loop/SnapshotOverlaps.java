@@ -51,10 +51,10 @@ final class SnapshotOverlaps {
   private final Map<Long, Wait> waits = new HashMap<>();
 
   /**
-   * Asks the overlapping regions to yield.
+   * Asks the overlapping regions to yield their ranges.
    *
    * @param ask sends a request to the loop that owns its region
-   * @param own receives the answers
+   * @param own the mailbox that receives the responses
    */
   void begin(
       Peer peer,
@@ -80,7 +80,10 @@ final class SnapshotOverlaps {
     return waits.containsKey(regionId);
   }
 
-  /** Records an answer, and returns the waiting snapshot if it was the last. */
+  /**
+   * Records a response. Returns the pending snapshot once all regions have responded, otherwise
+   * null.
+   */
   @Nullable Wait onAnswer(StoreCommand.RangeYielded answer) {
     Wait wait = waits.get(answer.regionId());
     if (wait == null || !wait.open.remove(answer.sourceId())) {

@@ -172,7 +172,10 @@ public final class StoreAgents implements AutoCloseable {
     return scrubber;
   }
 
-  /** Each worker gathers the results of a flush and sends them to each loop as one command. */
+  /**
+   * Creates one apply worker's dependencies. The worker collects the results of a flush, and sends
+   * them to each loop as one command.
+   */
   private ApplyServices applyServices() {
     int loopCount = context.config().pools().storeLoops();
     List<List<ApplyResult>> gathered = new ArrayList<>();
@@ -272,7 +275,7 @@ public final class StoreAgents implements AutoCloseable {
     }
   }
 
-  /** Quarantines what was corrupt before the restart. Call after the last {@link #load}. */
+  /** Restores the quarantine from before the restart. Call after the last {@link #load}. */
   public void restoreQuarantine() {
     healer.restore();
   }
@@ -300,7 +303,7 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   public void start() {
-    reporter.tick(); // PD schedules nothing before the store's first heartbeat
+    reporter.tick(); // PD schedules nothing before the store's first heartbeat.
     pools.add(new AgentPool(writePath, context.clock(), this::onFailure));
     for (Agent agent : standalone) {
       pools.add(new AgentPool(List.of(agent), context.clock(), this::onFailure));

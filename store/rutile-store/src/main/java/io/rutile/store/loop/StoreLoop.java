@@ -114,14 +114,14 @@ public final class StoreLoop implements Agent, PeerHost {
     return peer;
   }
 
-  /** Adds the current peer's state to any unexpected exception. */
+  /** Runs one iteration, and adds the current peer's state to any unexpected exception. */
   @Override
   public boolean turn() {
     current = null;
     try {
       return runIteration();
     } catch (CorruptionException e) {
-      throw e; // already names the corrupt data
+      throw e; // The message already identifies the corrupt data.
     } catch (RuntimeException e) {
       Peer broken = current;
       throw broken == null ? e : new IllegalStateException(broken + ": " + e.getMessage(), e);
@@ -303,7 +303,7 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
     List<RegionImage> others = filter.overlapping(peer.regionId(), region);
-    if (others.isEmpty() // removed in the meantime, so the resent snapshot will fit
+    if (others.isEmpty() // Empty if they were removed meanwhile; a resent snapshot will fit.
         || !store.directory().claimRange(new RegionImage(region, peer.image().self()), others)) {
       dropSnapshot(message);
       return;
@@ -380,7 +380,7 @@ public final class StoreLoop implements Agent, PeerHost {
         outbound.add(message);
       }
       if (append.isAwaited()) {
-        Peer owner = peers.get(append.regionId()); // a destroyed peer awaits nothing
+        Peer owner = peers.get(append.regionId()); // Not null: a destroyed peer awaits no append.
         current = owner;
         owner.onPersisted();
       }
@@ -405,7 +405,7 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   private void createPeer(Region region, boolean campaign) {
-    if (removing.contains(region.getId())) { // an earlier peer's log has yet to be deleted
+    if (removing.contains(region.getId())) { // An earlier peer's log has not been deleted yet.
       createAfterRemoval.put(region.getId(), new StoreCommand.CreatePeer(region, campaign));
       return;
     }
@@ -573,7 +573,7 @@ public final class StoreLoop implements Agent, PeerHost {
       if (!peer.deferRemoval()) {
         Runnable writeTombstone =
             PeerRemoval.prepare(store, peer.image(), PeerRemoval.Rows.KEEP_WITH_LOG);
-        // The removal reads the log, which must not change under it.
+        // The removal reads the log, so it must wait for the writes in flight.
         LogCommand barrier = new LogCommand.Barrier(inBackground(peer, writeTombstone));
         log.forget(peer.regionId());
         stop(peer, () -> links.logWriter().offer(barrier));

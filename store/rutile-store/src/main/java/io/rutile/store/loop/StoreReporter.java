@@ -45,13 +45,18 @@ public final class StoreReporter {
   private Usage reportedUsage = Usage.NORMAL;
   private List<Long> reportedCorrupt = List.of();
 
-  /** A change is reported at once, since writes may be blocked until PD sees it. */
+  /**
+   * The last reported DR status. A change is reported at once, since writes may be blocked until PD
+   * sees it.
+   */
   private @Nullable StoreDRAutoSyncStatus reportedReplication;
 
   /**
-   * @param awaken wakes all hibernated regions, which PD requests when stores are in trouble
-   * @param recover takes unsafe recovery plans
-   * @param replicate takes the DR auto-sync status
+   * Creates the reporter.
+   *
+   * @param awaken wakes all hibernated regions, which PD requests when stores are unhealthy
+   * @param recover receives unsafe recovery plans
+   * @param replicate receives the DR auto-sync status
    */
   public StoreReporter(
       StoreContext store,
@@ -68,12 +73,12 @@ public final class StoreReporter {
     this.nextNanos = store.clock().monotonicNanos();
   }
 
-  /** Makes the next tick report a finished step of unsafe recovery. Any thread. */
+  /** Makes the next tick report a finished step of unsafe recovery. Thread-safe. */
   public void onRecovered(StoreReport report) {
     recovered.set(report);
   }
 
-  /** Makes the next tick tell PD that the store is stopping. Any thread. */
+  /** Makes the next tick tell PD that the store is stopping. Thread-safe. */
   public void onStopping() {
     stopping = true;
   }

@@ -19,7 +19,7 @@ final class TickQueue<P> {
    */
   private static final int SLICES = 16;
 
-  /** The most ticks in one iteration of a loop that keeps up. */
+  /** The maximum number of ticks per loop iteration, unless the loop has fallen behind. */
   static final int BATCH_MAX = 128;
 
   private static final class Batch<P> {
@@ -72,7 +72,7 @@ final class TickQueue<P> {
     return due;
   }
 
-  /** A copy of the peers that wait. */
+  /** Returns a copy of the queued peers. */
   List<P> waiting() {
     return batches.stream().flatMap(batch -> batch.peers.stream()).toList();
   }

@@ -32,7 +32,9 @@ final class UnfitStoreDrain {
   }
 
   /**
-   * @param active the peers that get ticks
+   * Transfers leaders as the store's condition requires.
+   *
+   * @param active supplies the peers that are not hibernated
    */
   void sweep(Collection<Peer> peers, Supplier<List<Peer>> active) {
     Condition condition = store.health().condition();

@@ -5,21 +5,21 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a returning store may lead again: its followers have caught up, and it has applied
- * their writes for long enough to compile its code and fill its caches. An idle store has nothing
- * to warm up on and does not wait. Owned by: the health watch.
+ * Decides when a recovering store may lead again: its followers have caught up, and it has applied
+ * their writes for long enough to JIT-compile its code and fill its caches. An idle store has no
+ * load to warm up on, so it does not wait. Owned by: the health monitor.
  */
 final class WarmUp {
   /**
-   * The store counts as idle if it applies no entry for this long. Active leaders reach it sooner
-   * than that.
+   * The store counts as idle if it applies no entry for this long. Active leaders replicate to it
+   * sooner than that.
    */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Regions that never catch up must not keep the store busy forever. */
   private static final long CATCH_UP_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
-  /** One follower in this many may still lag. */
+  /** The store counts as caught up if at most one follower in this many lags. */
   private static final int LAGGING_ONE_IN = 100;
 
   private boolean observed;

@@ -44,7 +44,7 @@ public final class BlockingPdCalls {
         }
         LOG.atWarn().addKeyValue("error", cause.getMessage()).log("PD is unavailable, retrying");
         if (!clock.awaitMonotonic(clock.monotonicNanos() + PAUSE_NANOS)) {
-          throw cause; // interrupted
+          throw cause; // The wait was interrupted.
         }
       }
     }

@@ -54,9 +54,12 @@ public final class RegionReporter {
   private RegionReplicationStatus replication = RegionReplicationStatus.getDefaultInstance();
 
   /**
+   * Creates the reporter.
+   *
    * @param tick the Raft tick interval; ticks stop while the region hibernates
-   * @param maxDown the silence after which a peer is down
-   * @param storeDown how long a store has been down, which covers hibernating regions
+   * @param maxDown how long a peer may be silent before it counts as down
+   * @param storeDown returns how long a store has been down, which also works for hibernating
+   *     regions
    */
   public RegionReporter(
       Consumer<RegionHeartbeatRequest> pd,
@@ -92,11 +95,7 @@ public final class RegionReporter {
     return baseKeys + handle.load().writtenKeys() - atKeys;
   }
 
-  /**
-   * Sets the region's replication status.
-   *
-   * @param status has state ID 0 in majority mode
-   */
+  /** Sets the region's replication status. In majority mode its state ID is 0. */
   public void onReplication(RegionReplicationStatus status) {
     replication = status;
   }
@@ -113,7 +112,10 @@ public final class RegionReporter {
     lastReportSeconds = wallMillis / MILLIS_PER_SECOND;
   }
 
-  /** PD treats a size of 0 as unknown, so an empty region reports one byte, as in TiKV. */
+  /**
+   * Starts a heartbeat with the region's size, if it has been measured. PD treats a size of 0 as
+   * unknown, so an empty region reports one byte, as in TiKV.
+   */
   private RegionHeartbeatRequest.Builder withSize() {
     RegionHeartbeatRequest.Builder request = RegionHeartbeatRequest.newBuilder();
     if (measured) {

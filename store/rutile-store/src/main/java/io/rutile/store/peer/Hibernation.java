@@ -60,11 +60,12 @@ final class Hibernation {
   /** The context of the leader's last heartbeats. */
   private ByteString round = ByteString.EMPTY;
 
-  /** The last index when the leader asked, 0 if it did not. */
+  /** The leader's last index when it requested hibernation, or 0 if it has not. */
   private long askedIndex;
 
-  // A bit for each member, by its position in the region. Consent carries over between heartbeat
-  // rounds; otherwise an overloaded follower would always respond too late.
+  // The members that were asked and those that have agreed, as bit masks indexed by position in the
+  // region. Consent carries over between heartbeat rounds; otherwise an overloaded follower would
+  // always respond too late.
   private long asked;
   private long agreed;
   private boolean hibernated;
@@ -129,7 +130,7 @@ final class Hibernation {
 
   private void beginRound(ByteString context) {
     round = context;
-    requestDue = false; // heartbeat responses would arrive after the followers' consent
+    requestDue = false; // Heartbeat responses would arrive after the followers' consent.
     boolean busy = support.isCovered() && isReadOften();
     restartReadCount();
     idleTicks = busy ? 0 : idleTicks;
@@ -138,7 +139,10 @@ final class Hibernation {
     }
   }
 
-  /** Periodic work of a hibernated peer, which lease reads do not wake. */
+  /**
+   * Wakes a hibernated leader that is read often. Called periodically, because lease reads do not
+   * wake a peer.
+   */
   void wakeIfBusy() {
     if (node.isLeader() && support.isCovered() && isReadOften()) {
       replica.wake();
@@ -180,7 +184,10 @@ final class Hibernation {
     return true;
   }
 
-  /** Peers on stores that are down are not asked. The leader wakes up when such a store returns. */
+  /**
+   * Whether the peer must agree. Peers on stores that are down need not; the leader wakes up when
+   * such a store returns.
+   */
   private boolean isAsked(long peerId) {
     return peerId != replica.peerId() && !support.isDown(peerId);
   }

@@ -39,13 +39,13 @@ import io.rutile.store.settings.RaftstoreConfig;
 import java.util.List;
 
 /**
- * One replica of one region: routes commands, messages and ticks to its five parts, and drives its
- * Raft node. See {@code docs/internals/peer.md}. Owned by: the store loop of its region.
+ * One replica of one region: routes commands, messages and ticks to its five components, and drives
+ * its Raft node. See {@code docs/internals/peer.md}. Owned by: the store loop of its region.
  *
  * <p>Inputs only change state and mark the peer dirty. At the end of the loop iteration, {@link
  * #drive} proposes the queued requests and handles the node's Readys.
  *
- * <p>Each part may call only the parts declared before it. This class forwards events in the other
+ * <p>Each component may call only those declared before it. This class forwards events in the other
  * direction, such as a role change or a restored snapshot.
  */
 public final class Peer {
@@ -234,7 +234,10 @@ public final class Peer {
 
   // The Ready cycle.
 
-  /** Proposes the queued requests, handles the node's Readys, and answers what has been applied. */
+  /**
+   * Proposes the queued requests, handles the node's Readys, and completes the requests that have
+   * been applied.
+   */
   public void drive() {
     slot.clearDirty();
     if (destroyed || slot.isFrozen()) {
@@ -363,7 +366,7 @@ public final class Peer {
     }
   }
 
-  // Time.
+  // Ticks.
 
   /**
    * Requests one tick, unless the peer hibernates with nothing pending. Called after anything that
@@ -456,7 +459,10 @@ public final class Peer {
 
   // Store-wide events.
 
-  /** Starts an election now: for a sole voter, or for a region that its leader has split off. */
+  /**
+   * Starts an election now. Used for a sole voter, and for a new split region whose parent this
+   * store led.
+   */
   public void campaign() {
     node.campaign();
     slot.markDirty();
@@ -485,8 +491,8 @@ public final class Peer {
   }
 
   /**
-   * A hibernated leader can handle a liveness change late: no client is waiting, and its lease
-   * bounds end its lease.
+   * Whether this is a hibernated leader. It can handle a liveness change late, because no client is
+   * waiting and its lease bounds end its lease.
    */
   public boolean isHibernatedLeader() {
     return isLeader() && node.isQuiesced();
@@ -549,7 +555,10 @@ public final class Peer {
     log.setReplacedRegions(gone);
   }
 
-  /** Whether the peer must stay for now, since it is being absorbed or is restoring a snapshot. */
+  /**
+   * Whether the peer must not be removed yet, because it is being merged or is restoring a
+   * snapshot.
+   */
   public boolean deferRemoval() {
     return admin.merge().isHandedOver() || log.deferRemoval();
   }

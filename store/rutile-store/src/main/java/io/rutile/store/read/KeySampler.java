@@ -18,9 +18,9 @@ final class KeySampler {
   private long spacing = 1;
 
   /**
-   * Notes that {@code count} more entries were read, the last of which has this key.
+   * Records that {@code count} more entries were read, the last of which has this key.
    *
-   * @return how many more may be read before the next call
+   * @return how many more entries may be read before the next call
    */
   synchronized long add(long count, Supplier<byte[]> key) {
     entries += count;

@@ -23,9 +23,7 @@ final class RegionCursor extends InPlaceCursor {
   private long sampledEntries;
   private long sampleAfter;
 
-  /**
-   * @param inner must already be bounded by the region
-   */
+  /** Wraps {@code inner}, which must already be bounded by the region. */
   RegionCursor(InPlaceCursor inner, Counter counter, @Nullable KeySampler sampler) {
     this.sampler = sampler;
     this.inner = inner;

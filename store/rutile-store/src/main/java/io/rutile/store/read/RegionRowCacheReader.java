@@ -28,6 +28,8 @@ public final class RegionRowCacheReader implements RowCacheReader {
   private byte[] lastKey = Bytes.EMPTY;
 
   /**
+   * Creates a reader.
+   *
    * @param leased whether {@code view} is still current and its lease still valid; a replaced view
    *     may have lost keys to another region
    */

@@ -15,7 +15,9 @@ public final class ApplyStates {
   private ApplyStates() {}
 
   /**
-   * @param durableIndex the last entry that the peer's log is known to hold durably
+   * Builds an apply state.
+   *
+   * @param durableIndex the last entry that is known to be durable in the peer's log
    */
   public static RaftApplyState of(
       long index, long term, RaftTruncatedState truncated, long durableIndex) {

@@ -24,7 +24,8 @@ public final class LocalKeys {
   }
 
   /**
-   * The first region, from before it is offered to PD until the outcome of the bootstrap is known.
+   * The key of the first region's record, which exists from before the region is offered to PD
+   * until the outcome of the bootstrap is known.
    */
   public static byte[] prepareBootstrap() {
     return new byte[] {LOCAL, 0x02};

@@ -64,7 +64,9 @@ public final class LocalRecords {
   }
 
   /**
-   * @param what names the record in the error message
+   * Parses a stored record.
+   *
+   * @param what the record's name, for the error message
    * @throws CorruptionException if the bytes cannot be parsed
    */
   public static <M> M parse(Parser<M> parser, byte[] bytes, String what) {

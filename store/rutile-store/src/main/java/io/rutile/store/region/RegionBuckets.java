@@ -29,9 +29,11 @@ public final class RegionBuckets {
   private final AtomicLongArray writtenBytes;
 
   /**
+   * Creates buckets with empty statistics.
+   *
    * @param epochVersion the region's version when the bounds were computed
-   * @param version increases with each change of bounds, across leaders
-   * @param bounds encoded keys, ascending, from the region's start key to its end key
+   * @param version the bucket version, which increases with each change of bounds, across leaders
+   * @param bounds the encoded bounds in ascending order, from the region's start key to its end key
    */
   public RegionBuckets(long epochVersion, long version, List<byte[]> bounds) {
     if (bounds.size() < 2) {
@@ -86,7 +88,10 @@ public final class RegionBuckets {
   }
 
   /**
-   * @param to end of what was read, exclusive; equal to {@code from} for a get, empty for no bound
+   * Counts a read.
+   *
+   * @param to the exclusive end of the range read; equal to {@code from} for a get, and empty if
+   *     unbounded
    */
   public void onRead(byte[] from, byte[] to, long count, long keys, long bytes) {
     int first = indexOf(from, 0);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * is guarded by this object's monitor, which is held for only a few map operations.
  */
 public final class RegionDirectory {
-  /** The most siblings that an epoch_not_match error lists. */
+  /** The maximum number of siblings that an epoch_not_match error lists. */
   private static final int MAX_SIBLINGS = 10;
 
   /** The heap usage of an idle peer with short keys. */
@@ -102,7 +102,8 @@ public final class RegionDirectory {
     }
     List<RegionImage> snapshot = rangeClaims.get(created.id());
     if (snapshot != null && !overlap(snapshot, List.of(created))) {
-      return false; // the region has since moved to other keys, and is being restored there
+      return false; // The region has since moved to another range, and a snapshot is restoring it
+                    // there.
     }
     splitClaims.put(created.id(), created);
     return true;

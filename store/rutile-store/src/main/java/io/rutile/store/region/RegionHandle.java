@@ -45,7 +45,7 @@ public final class RegionHandle {
     return view;
   }
 
-  /** Owner only. */
+  /** Publishes the read view. Called only by the owning store loop. */
   public void publish(@Nullable ReadView image) {
     view = image;
   }
@@ -58,12 +58,12 @@ public final class RegionHandle {
     return appliedIndex;
   }
 
-  /** No applied entry after this one has changed the region's data or range. */
+  /** Returns an index after which no applied entry has changed the region's data or range. */
   public long dataIndex() {
     return dataIndex;
   }
 
-  /** Apply worker only. */
+  /** Publishes the applied index and the data index. Called only by the apply worker. */
   public void publishApplied(long index, long lastChange) {
     dataIndex = lastChange;
     appliedIndex = index;
@@ -74,7 +74,7 @@ public final class RegionHandle {
     return observedIndex;
   }
 
-  /** Apply worker only. Call once observers have seen all applied entries. */
+  /** Called only by the apply worker, once observers have seen all applied entries. */
   public void publishObserved() {
     observedIndex = appliedIndex;
   }
@@ -88,8 +88,8 @@ public final class RegionHandle {
     return events;
   }
 
-  /** Apply worker only. */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // No other thread writes it.
+  /** Called only by the apply worker. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // There is only one writer.
   public void countEvent() {
     events++;
   }
@@ -103,7 +103,7 @@ public final class RegionHandle {
     return followed;
   }
 
-  /** Owner only. */
+  /** Called only by the owning store loop. */
   public void follow(boolean on) {
     followed = on;
   }
@@ -113,7 +113,7 @@ public final class RegionHandle {
     return hibernating;
   }
 
-  /** Owner only. */
+  /** Called only by the owning store loop. */
   public void publishHibernating(boolean asleep) {
     hibernating = asleep;
   }
@@ -123,7 +123,7 @@ public final class RegionHandle {
     return mergedInto;
   }
 
-  /** Owner only. */
+  /** Called only by the owning store loop. */
   public void publishMergedInto(long targetId) {
     mergedInto = targetId;
   }
@@ -133,7 +133,7 @@ public final class RegionHandle {
     return buckets;
   }
 
-  /** Owner only. */
+  /** Called only by the owning store loop. */
   public void publishBuckets(@Nullable RegionBuckets found) {
     buckets = found;
   }

@@ -24,9 +24,7 @@ public final class RegionImage {
   private final long[] peerIds;
   private final Peer[] peers;
 
-  /**
-   * @param self this store's peer, which need not be a member
-   */
+  /** Creates a view. {@code self} is this store's peer, which need not be a member. */
   public RegionImage(Region region, Peer self) {
     this.region = region;
     this.id = region.getId();
@@ -150,7 +148,10 @@ public final class RegionImage {
         + self.getId();
   }
 
-  /** Whether a majority of the voters matches; in a joint state, of both the old and the new. */
+  /**
+   * Whether a majority of the voters matches. A joint state needs a majority of both the old and
+   * the new voters.
+   */
   public boolean isMajority(Predicate<Peer> matches) {
     return isMajority(matches, PeerRole.IncomingVoter)
         && isMajority(matches, PeerRole.DemotingVoter);

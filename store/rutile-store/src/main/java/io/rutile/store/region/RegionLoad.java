@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
  * readers may shift the sampling by a few reads, which is harmless.
  */
 public final class RegionLoad {
-  /** The most samples kept between two calls of {@link #takeSamples}. */
+  /** No more samples are added beyond this number until {@link #takeSamples} is called. */
   private static final int SAMPLES_MAX = 64;
 
   private static final int NEVER = Integer.MAX_VALUE;
@@ -110,7 +110,10 @@ public final class RegionLoad {
     }
   }
 
-  /** Keeps all of a request's ranges or none, since the first ones of a sorted batch are biased. */
+  /**
+   * Adds a request's ranges to the samples. Keeps all or none, since the first ones of a sorted
+   * batch are biased.
+   */
   public void sample(List<ReadRange> ranges) {
     synchronized (samples) {
       if (samples.size() < SAMPLES_MAX) {

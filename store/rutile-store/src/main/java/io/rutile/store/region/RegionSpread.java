@@ -15,7 +15,7 @@ public final class RegionSpread {
     return (int) offsetOf(regionId, size);
   }
 
-  /** The region's place in [0, length). */
+  /** Maps the region to an offset in [0, length). */
   public static long offsetOf(long regionId, long length) {
     return Math.unsignedMultiplyHigh(regionId * GOLDEN_RATIO, length);
   }

@@ -16,19 +16,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Records of rows that no peer on this store owns any more. A store cannot tell whether it has the
- * last copy, so such rows stay until PD has seen their range alive elsewhere. Until then, unsafe
- * recovery can create a region from them. See {@code specs/RangeRecovery.tla}.
+ * Tracks remnants: ranges of data that no peer on this store owns any more. A store cannot tell
+ * whether it has the last copy, so such data stays until PD has seen its range alive elsewhere.
+ * Until then, unsafe recovery can create a region from it. See {@code specs/RangeRecovery.tla}.
  *
  * <p>Invariant: a remnant overlaps neither another remnant nor a stored region. The write that
- * removes a peer's ownership of rows also records them as a remnant, on any thread. The write that
- * gives a range to a peer also cuts that range out of the records. Records are cut or deleted only
- * on the install worker, or before it starts.
+ * removes a peer's ownership of data also records it as a remnant, on any thread. The write that
+ * gives a range to a peer also removes that range from the records. Records are trimmed or deleted
+ * only on the install worker, or before it starts.
  */
 public final class Remnants {
   private Remnants() {}
 
-  /** The rows of a region's peer, as far as it has applied its log. */
+  /** Describes a peer's data as a remnant, as of its applied index. */
   public static Remnant of(EngineReader engine, Region region) {
     RaftApplyState applied = LocalRecords.applyState(engine, region.getId());
     return applied == null
@@ -65,7 +65,10 @@ public final class Remnants {
     }
   }
 
-  /** Cuts the range of {@code owner} out of the records, and leaves its rows. Once per batch. */
+  /**
+   * Removes the range of {@code owner} from the remnant records, without deleting its data. Call at
+   * most once per batch.
+   */
   public static void cutOut(EngineReader engine, WriteBatch batch, Region owner) {
     for (Remnant remnant : overlapping(engine, start(owner), end(owner))) {
       batch.delete(Cf.RAFT, LocalKeys.remnant(start(remnant.getRegion())));

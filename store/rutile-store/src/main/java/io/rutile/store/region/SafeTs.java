@@ -18,7 +18,9 @@ public final class SafeTs {
   private volatile Announcement reached = new Announcement(0, 0, 0);
 
   /**
-   * @param appliedIndex the replica's published applied index
+   * Creates a safe ts of 0.
+   *
+   * @param appliedIndex supplies the replica's published applied index
    */
   public SafeTs(LongSupplier appliedIndex) {
     this.appliedIndex = appliedIndex;

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  * size estimates. Owned by one thread.
  */
 final class SplitEstimate {
-  /** A split key is good enough when the piece before it is within this share of its target. */
+  /**
+   * A split key is accepted when the piece before it is within this fraction of the target size.
+   */
   private static final double TOLERANCE = 0.03;
 
   /** Two seeks narrow the range at each step, so far fewer steps are usually needed. */
@@ -29,7 +31,7 @@ final class SplitEstimate {
   private final long pieceBytes;
   private final long pieceKeys;
 
-  /** A piece is full when it reaches either limit. */
+  /** Creates an estimator. A piece is full when it reaches either limit. */
   SplitEstimate(KvEngine engine, RegionImage image, long pieceBytes, long pieceKeys) {
     this.engine = engine;
     this.image = image;
@@ -38,9 +40,10 @@ final class SplitEstimate {
   }
 
   /**
-   * Up to {@code limit} split keys, ascending.
+   * Returns up to {@code limit} split keys, in ascending order.
    *
-   * @param minRemainder how many pieces' worth must remain after a split key
+   * @param minRemainder the minimum size that must remain after a split key, as a multiple of the
+   *     piece size
    */
   List<byte[]> keys(int limit, double minRemainder) {
     List<byte[]> found = new ArrayList<>();

@@ -17,13 +17,17 @@ public final class SplitKeyChoice {
   private static final int CANDIDATES = 20;
 
   /**
-   * Halving a shorter scan would add more overhead than it spreads work. This ends repeated splits.
+   * The minimum length of a scan that is worth halving. Halving a shorter one would add more
+   * overhead than it spreads work, and the limit keeps a region from splitting repeatedly.
    */
   private static final int LONG_SCAN_ENTRIES = 512;
 
   private SplitKeyChoice() {}
 
-  /** Null if no key is good enough, such as when all reads hit the same key. */
+  /**
+   * Returns the best split key, or null if none is good enough, such as when all reads hit the same
+   * key.
+   */
   public static byte @Nullable [] choose(List<ReadRange> reads, RaftstoreConfig.LoadSplit config) {
     if (reads.size() < config.sampleThreshold()) {
       return null;
@@ -62,7 +66,7 @@ public final class SplitKeyChoice {
     return chosen;
   }
 
-  /** Lower is better; infinite for an unacceptable key. */
+  /** Scores a split key. Lower is better, and an unacceptable key scores infinity. */
   private static double score(byte[] key, List<ReadRange> reads, RaftstoreConfig.LoadSplit config) {
     int left = 0;
     int right = 0;

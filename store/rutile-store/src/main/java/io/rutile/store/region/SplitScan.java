@@ -50,6 +50,8 @@ public final class SplitScan {
   }
 
   /**
+   * Runs a split check.
+   *
    * @param force whether to split in half regardless of size
    */
   public static Result run(
@@ -90,7 +92,10 @@ public final class SplitScan {
     return new Result(bytes, keys, cut.of(engine), List.of());
   }
 
-  /** A region that splits gets its buckets later, from the split checks of the new regions. */
+  /**
+   * Finds the bucket bounds of a region that does not split. A region that splits gets its buckets
+   * later, from the split checks of the new regions.
+   */
   private static List<byte[]> buckets(
       KvEngine engine, RegionImage image, long bytes, RaftstoreConfig.Buckets config) {
     return !config.enabled() || bytes <= config.bytes()
@@ -205,6 +210,8 @@ public final class SplitScan {
     private static final int MAX_CANDIDATES = 1024;
 
     /**
+     * A candidate split key.
+     *
      * @param before the region's bytes before the key
      */
     private record Candidate(byte[] key, long before) {}

@@ -46,6 +46,8 @@ public final class StoreRecords {
   }
 
   /**
+   * Reads the store's identity.
+   *
    * @throws SurgeryException if the store was never bootstrapped
    */
   public StoreIdent ident() {
@@ -100,7 +102,8 @@ public final class StoreRecords {
       if (state.getState() == PeerState.Tombstone
           || state.getState() == PeerState.Applying
           || LocalRecords.isBeingRemoved(state, storeId)) {
-        continue; // gone, or the next start installs its snapshot or finishes its removal
+        continue; // The peer is gone, or the next start installs its snapshot or finishes its
+                  // removal.
       }
       Region region = state.getRegion();
       String reason = findProblem(state, storeId);

@@ -48,9 +48,9 @@ public final class StoreSurgery {
   /**
    * Removes all peers on failed stores from the regions.
    *
-   * @param regionIds null for all regions
+   * @param regionIds the regions to change, or null for all
    * @param promoteLearner whether to promote a learner that is a region's only remaining peer
-   * @throws SurgeryException if this store is listed as failed, or a region is not here
+   * @throws SurgeryException if this store is listed as failed, or a region is not on this store
    */
   public List<Change> removeFailedStores(
       Set<Long> failed, @Nullable Set<Long> regionIds, boolean promoteLearner) {
@@ -112,11 +112,11 @@ public final class StoreSurgery {
   }
 
   /**
-   * Regions whose log has an unapplied conf change. It will be applied once the region has a leader
-   * again, and may bring lost peers back. To prevent that, {@link #dropUnappliedLog drop} it, or
-   * start the store once before the repair.
+   * Returns the regions whose log has an unapplied conf change. It will be applied once the region
+   * has a leader again, and may bring lost peers back. To prevent that, {@link #dropUnappliedLog
+   * drop} it, or start the store once before the repair.
    *
-   * @param regionIds null for all regions
+   * @param regionIds the regions to check, or null for all
    */
   public List<Long> unappliedMemberChanges(@Nullable Set<Long> regionIds) {
     List<Long> found = new ArrayList<>();
@@ -138,9 +138,9 @@ public final class StoreSurgery {
 
   /**
    * Truncates each region's log after its applied index, even if the entries are committed. This
-   * lets a peer start whose log is corrupt there, or has an entry that cannot be applied.
+   * lets a peer start if its log is corrupt there, or has an entry that cannot be applied.
    *
-   * @param regionIds null for all regions
+   * @param regionIds the regions to truncate, or null for all
    * @return the regions whose log was truncated
    */
   public List<Long> dropUnappliedLog(@Nullable Set<Long> regionIds) {
@@ -170,7 +170,7 @@ public final class StoreSurgery {
     return cut;
   }
 
-  /** Appending an existing entry again truncates the log after it. */
+  /** Truncates the log after {@code last}, by appending that entry again. */
   private void cutAfter(long regionId, long last, RaftLogBatch batch) {
     byte[] entry = log.entry(regionId, last);
     if (entry == null) {

@@ -141,7 +141,8 @@ public record ElectionConfig(
   }
 
   /**
-   * Zero if store liveness is off, which is the default when the operator has tuned Raft's timers.
+   * Returns the store liveness timeout. It is zero if store liveness is off, which is the default
+   * when the operator has tuned Raft's timers.
    */
   public Duration livenessTimeout() {
     if (storeLivenessTimeout != null) {

@@ -132,7 +132,7 @@ public final class LoopMetrics {
     snapshots.add(ready.snapshot() == null ? 0 : 1);
   }
 
-  /** A received message was dropped, because its peer is not here or a queue is full. */
+  /** Counts a received message that was dropped because its peer is not here or a queue is full. */
   public void dropped(String reason) {
     dropped.labels(reason).increment();
   }

@@ -56,7 +56,8 @@ public final class RegionLimits {
   }
 
   /**
-   * Not checked by the record itself, which holds defaults until the limits are derived.
+   * Checks that the split sizes do not exceed their maxima. The record cannot check this itself,
+   * because it holds defaults until the limits are derived.
    *
    * @throws ConfigException if a split size exceeds its maximum
    */

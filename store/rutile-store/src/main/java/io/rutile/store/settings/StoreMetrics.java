@@ -26,7 +26,7 @@ public final class StoreMetrics {
 
   private static final int BYTES_PER_KIB = 1024;
 
-  /** A power of two, since bits of the clock select the samples. */
+  /** Must be a power of two, since bits of the clock select the samples. */
   private static final int TIMED_READS = 64;
 
   private final Histogram.Child appendLog;
@@ -291,7 +291,7 @@ public final class StoreMetrics {
     return reads;
   }
 
-  /** The log writer made a batch durable. */
+  /** Records a Raft log write. */
   public void appendLog(long nanos, long bytes) {
     appendLog.observeNanos(nanos);
     engineWrite.observeNanos(nanos);
@@ -404,7 +404,7 @@ public final class StoreMetrics {
     (durable ? commitDurable : commitAhead).observeNanos(nanos);
   }
 
-  /** An apply worker wrote a batch. */
+  /** Records an apply worker's engine write. */
   public void applyLog(long nanos) {
     applyLog.observeNanos(nanos);
   }

@@ -26,8 +26,10 @@ public final class FileSnapshotSink implements SnapshotSink {
   private @Nullable OutputStream out;
 
   /**
-   * @param storage how the files are written
-   * @param received runs when all files are complete, checked and on disk
+   * Creates a sink.
+   *
+   * @param storage the file access used for writing
+   * @param received runs when all files are complete, verified and on disk
    */
   public FileSnapshotSink(
       DataFiles storage,

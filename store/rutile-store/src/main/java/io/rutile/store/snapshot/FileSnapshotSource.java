@@ -27,6 +27,8 @@ public final class FileSnapshotSource implements SnapshotSource {
   private @Nullable InputStream open;
 
   /**
+   * Creates a source.
+   *
    * @param engine an engine of the kind that wrote the files
    * @param onRead receives the size of each chunk
    */
@@ -52,7 +54,10 @@ public final class FileSnapshotSource implements SnapshotSource {
     return data.getFileSize();
   }
 
-  /** The first release lists only non-empty CFs, and expects an SST for each. */
+  /**
+   * Converts to the format of Rutile's first release, which lists only non-empty CFs and expects an
+   * SST for each.
+   */
   @Override
   public RaftSnapshotData toLegacyFormat() {
     SnapshotMeta.Builder meta = data.getMeta().toBuilder().clearCfFiles();

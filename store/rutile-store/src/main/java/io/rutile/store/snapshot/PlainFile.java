@@ -73,6 +73,8 @@ final class PlainFile {
   }
 
   /**
+   * Passes each entry of the file to the consumer.
+   *
    * @throws SnapshotFiles.SnapshotException if the file is truncated or malformed
    */
   static void read(DataFiles files, Path file, BiConsumer<byte[], byte[]> each) {

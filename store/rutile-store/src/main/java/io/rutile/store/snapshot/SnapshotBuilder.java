@@ -36,7 +36,10 @@ public final class SnapshotBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
   private static final long VERSION = 2;
 
-  /** About a millisecond of work, so that a throttled builder holds a core only briefly. */
+  /**
+   * The bytes written between throttle calls: about a millisecond of work, so that a throttled
+   * builder holds a core only briefly.
+   */
   private static final long THROTTLE_BYTES = 64 << 10;
 
   private record Source(EngineSnapshot data, LongConsumer throttle) {}
@@ -115,7 +118,7 @@ public final class SnapshotBuilder {
     }
   }
 
-  /** An empty CF is listed without a file, since TiKV expects all three. */
+  /** Writes one CF's file. An empty CF is listed without a file, since TiKV expects all three. */
   private static SnapshotCFFile write(
       KvEngine engine, Source source, Path directory, String key, Cf cf, Region region) {
     Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.OUTGOING, key, cf);

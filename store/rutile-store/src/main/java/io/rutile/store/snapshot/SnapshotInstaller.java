@@ -111,7 +111,10 @@ public final class SnapshotInstaller {
     event.commit();
   }
 
-  /** Not synced; the write that sets the Normal state makes it durable. */
+  /**
+   * Copies a plain file into the engine without syncing. The write that sets the Normal state makes
+   * it durable.
+   */
   private static void copy(KvEngine engine, Cf cf, Path file) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       PlainFile.read(

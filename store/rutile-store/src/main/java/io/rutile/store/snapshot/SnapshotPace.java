@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 public final class SnapshotPace {
   private static final int SLOTS = 4;
 
-  /** The number of slots while no build has proved slow. */
+  /** The number of slots as long as no build is slow. */
   private static final int BURST_SLOTS = 16;
 
   private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -42,7 +42,7 @@ public final class SnapshotPace {
   private final Clock clock;
   private final RateLimiter limiter;
 
-  /** By region ID. Guarded by {@code this}, like all below. */
+  /** The slots by region ID. This and the following fields are guarded by {@code this}. */
   private final Map<Long, Slot> slots = new HashMap<>();
 
   private long urgentUntilNanos;
@@ -72,7 +72,10 @@ public final class SnapshotPace {
     urgentUntilNanos = clock.monotonicNanos() + URGENT_NANOS;
   }
 
-  /** Takes a region's slot in the builders' queues; false if it must ask again later. */
+  /**
+   * Acquires a slot in the builders' queues for the region. Returns false if the caller must retry
+   * later.
+   */
   public synchronized boolean tryAcquireSlot(long regionId) {
     long now = clock.monotonicNanos();
     slots.values().removeIf(slot -> now - slot.renewedNanos() >= SLOT_NANOS);
@@ -108,7 +111,10 @@ public final class SnapshotPace {
     }
   }
 
-  /** Reserves on credit, so that the time spent building counts toward the wait. */
+  /**
+   * Reserves the bytes on credit, so that the time spent building counts toward the wait. Returns
+   * the wait in nanoseconds.
+   */
   synchronized long reserve(long bytes, long limit) {
     long inForce = budget();
     rate = RateLimiter.stricter(limit, inForce);

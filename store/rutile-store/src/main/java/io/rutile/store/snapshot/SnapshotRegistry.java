@@ -78,8 +78,8 @@ public final class SnapshotRegistry {
   }
 
   /**
-   * Starts receiving. A snapshot without a reservation may take a reserved slot, since reservations
-   * only serve to avoid generating snapshots in vain.
+   * Starts receiving a snapshot. One without a reservation may take a reserved slot, since
+   * reservations only serve to avoid generating snapshots that would be rejected.
    *
    * @param deliver receives the message once the files are complete
    */

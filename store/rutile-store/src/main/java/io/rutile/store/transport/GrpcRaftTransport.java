@@ -52,8 +52,8 @@ public final class GrpcRaftTransport implements RaftTransport {
   private volatile int connections = 1;
 
   /**
-   * @param channels owned by the caller
-   * @param timers owned by the caller
+   * Creates the transport. The caller keeps ownership of {@code channels} and {@code timers}.
+   *
    * @param snapshotBytesPerSecond the combined limit for outgoing snapshots, {@code
    *     server.snap-io-max-bytes-per-sec}; 0 for none
    */

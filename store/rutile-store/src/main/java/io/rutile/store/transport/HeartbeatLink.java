@@ -16,6 +16,8 @@ final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
   private @Nullable Heartbeat unsent;
 
   /**
+   * Creates the link.
+   *
    * @param unsupported receives the store's ID whenever it rejects the stream as unimplemented
    */
   HeartbeatLink(long storeId, Dialer dialer, LongConsumer unsupported) {

@@ -95,7 +95,8 @@ public record ReadIndexContext(
         case TIKV_LOCK ->
             locks.add(LockInfo.parseFrom(parts.readRawBytes(parts.readRawVarint32())));
         default -> {
-          return new ReadIndexContext(name, true, reads, locks); // TiKV reads no further either
+          return new ReadIndexContext(
+              name, true, reads, locks); // TiKV also stops at an unknown field.
         }
       }
     }
@@ -218,7 +219,7 @@ public record ReadIndexContext(
       bytes.write(letter);
       part.writeDelimitedTo(bytes);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // impossible for an in-memory stream
+      throw new UncheckedIOException(e); // Cannot happen with an in-memory stream.
     }
     return bytes.toByteString();
   }

@@ -36,6 +36,8 @@ final class SnapshotSend {
   private final Timers timers;
 
   /**
+   * Creates a sender.
+   *
    * @param rate the rate limiter shared by all snapshots that this store sends
    */
   SnapshotSend(StoreLink link, RateLimiter rate, Timers timers) {
@@ -44,7 +46,7 @@ final class SnapshotSend {
     this.timers = timers;
   }
 
-  /** Whether the receiver confirmed all of it. */
+  /** Sends the snapshot, and returns whether the receiver confirmed all of it. */
   boolean run(RaftMessage head, SnapshotSource source) {
     try {
       Store receiver = link.store().get(STALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);

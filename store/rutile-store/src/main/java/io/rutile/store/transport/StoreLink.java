@@ -38,6 +38,8 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private boolean toTikv;
 
   /**
+   * Creates the link.
+   *
    * @param quota the memory quota shared by the queues of all links; a queue may grow until it is
    *     as large as the unused quota
    * @param frameMessagesMax the maximum number of messages per frame

@@ -36,7 +36,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   /** The shortest backoff, and the time for which a stream must last to end an outage. */
   private static final long STEP_NANOS = 200_000_000L;
 
-  /** Short, because finding a store at a new IP address takes two attempts. */
+  /** Kept low, because finding a store at a new IP address takes two attempts. */
   private static final int BACKOFF_STEPS_MAX = 5;
 
   /** The dependencies for opening streams, all owned by the caller. */
@@ -63,6 +63,8 @@ abstract class StoreStream<F extends MessageLite, R> {
   private volatile int stepsLeft;
 
   /**
+   * Creates an idle stream.
+   *
    * @param number distinguishes streams of the same method to the same store
    */
   StoreStream(long storeId, int number, Dialer dialer, MethodDescriptor<F, R> method) {
@@ -220,8 +222,8 @@ abstract class StoreStream<F extends MessageLite, R> {
   }
 
   /**
-   * A store that is starting accepts a stream and then fails it, so an outage ends only once a
-   * stream has stayed open for a while.
+   * Ends the outage if the call is still open. A store that is starting accepts a stream and then
+   * fails it, so an outage ends only once a stream has stayed open for a while.
    */
   private synchronized void endOutage(Call lasting) {
     if (backoffSteps > 0 && call == lasting) {

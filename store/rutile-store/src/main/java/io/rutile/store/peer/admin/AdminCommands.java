@@ -26,8 +26,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The admin part of a peer: turns PD's operator steps, clients' requests and periodic checks into
- * admin commands, and follows up on each once it is applied. Owned by: store loop.
+ * A peer's admin component: turns PD's operator steps, clients' requests and periodic checks into
+ * admin commands, and handles each once it is applied. Owned by: store loop.
  */
 public final class AdminCommands {
   /**

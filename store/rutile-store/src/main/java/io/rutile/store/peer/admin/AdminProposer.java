@@ -55,7 +55,7 @@ public final class AdminProposer {
     try {
       replica.adminProposals().propose(command, done);
       if (rule.changesVersion()) {
-        leadership.publishView(); // stops lease reads before any follower sees the command
+        leadership.publishView(); // Stop lease reads before any follower sees the command.
       }
 
       return null;

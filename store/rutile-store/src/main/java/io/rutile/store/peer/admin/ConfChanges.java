@@ -47,10 +47,10 @@ import org.slf4j.LoggerFactory;
 public final class ConfChanges {
   private static final Logger LOG = LoggerFactory.getLogger(ConfChanges.class);
 
-  /** How long the acknowledgments of a probe count as fresh. */
+  /** How long a probe stays valid. */
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** How long a voter has to acknowledge a probe before its free space stops counting. */
+  /** How long to wait for a voter's acknowledgment before its free disk space is disregarded. */
   private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** A change that waits for acknowledgments of the entry at {@code index}. */
@@ -101,7 +101,8 @@ public final class ConfChanges {
   }
 
   /**
-   * A new learner changes no quorum. As in TiKV, a lone voter may also add a second one directly.
+   * Whether the change can be proposed without a probe. Adding a learner changes no quorum and, as
+   * in TiKV, a sole voter may add a second voter directly.
    */
   private boolean needsNoProbe(ChangePeerRequest change) {
     return !replica.image().isMember(change.getPeer().getId())
@@ -158,7 +159,10 @@ public final class ConfChanges {
     }
   }
 
-  /** Drops a probe that has expired or belongs to another term or epoch. */
+  /**
+   * Returns the pending probe, or null. Drops a probe that has expired or belongs to another term
+   * or epoch.
+   */
   private @Nullable Probe currentProbe() {
     Probe pending = probe;
     if (pending == null) {
@@ -194,7 +198,10 @@ public final class ConfChanges {
             .allMatch(acknowledged::contains);
   }
 
-  /** PD may not know the role of a peer that it removes, but the command must name it. */
+  /**
+   * Returns the peer to name in the command. PD may not know the role of a peer that it removes,
+   * but the command must include it.
+   */
   private Peer named(ChangePeer order) {
     Peer asked = order.getPeer();
     Peer member = replica.image().peer(asked.getId());
@@ -270,7 +277,8 @@ public final class ConfChanges {
     if (changed.error() != null) {
       return;
     }
-    boolean leads = replica.node().isLeader(); // before the change, which may remove this peer
+    boolean leads =
+        replica.node().isLeader(); // Read this first, since the change may remove this peer.
 
     replica.node().applyConfChange(changed.change());
     leadership.drMode().follow();

@@ -44,7 +44,10 @@ public final class LoadSplitter {
     return replica.store().config().split().load();
   }
 
-  /** Lease reads need not wake a region, but sampling them needs ticks. */
+  /**
+   * Whether reads are being sampled. Sampling needs ticks, even if lease reads leave the region
+   * hibernated.
+   */
   public boolean isSampling() {
     return rounds > 0;
   }

@@ -46,7 +46,7 @@ final class LogGc {
     }
   }
 
-  /** For a hibernated leader, which the truncation wakes. */
+  /** Compacts a hibernated leader's log if it is long enough to be worth waking the region. */
   void compactIfLong() {
     long entries = replica.appliedIndex() - replica.storage().firstIndex();
     RaftstoreConfig.Log config = replica.store().config().log();
@@ -94,7 +94,7 @@ final class LogGc {
   /**
    * Returns the last index to compact, or 0 for none.
    *
-   * @param appendedBytes the total that this peer has appended
+   * @param appendedBytes the total bytes that this peer has appended
    * @param force whether the store needs the disk space
    */
   private long compactIndex(

@@ -38,7 +38,9 @@ final class MergeChecks {
 
   private MergeChecks() {}
 
-  /** Why the region cannot be merged into {@code target} now, null when it can. */
+  /**
+   * Returns the reason why the region cannot be merged into {@code target} now, or null if it can.
+   */
   static @Nullable String refusal(Replica replica, Region target) {
     RaftNode node = replica.node();
     Region region = replica.image().region();

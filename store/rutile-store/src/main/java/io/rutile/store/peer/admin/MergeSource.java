@@ -138,7 +138,7 @@ public final class MergeSource {
     failureProven = false;
     rollbackWanted.clear();
     if (replica.node().isLeader()) {
-      replica.node().ping(); // tells the followers of the commit at once
+      replica.node().ping(); // Tell the followers of the commit at once.
     }
     // If the region was merged elsewhere, the check may destroy this peer, and a later apply result
     // would then put its range back.
@@ -155,7 +155,10 @@ public final class MergeSource {
     heartbeat.report();
   }
 
-  /** A merging region builds no snapshots, so any merge that this peer knew of was rolled back. */
+  /**
+   * Clears the merge state after a snapshot. A merging region builds no snapshots, so any merge
+   * that this peer knew of was rolled back.
+   */
   public void onRestored() {
     state = null;
   }
@@ -286,7 +289,7 @@ public final class MergeSource {
       return false;
     }
     if (tombstone.getMergeState().getCommit() != 0) {
-      return true; // absorbed by a CommitMerge, so it had applied its whole log
+      return true; // It was merged by a CommitMerge, so it had applied its whole log.
     }
     RegionEpoch last = tombstone.getRegion().getRegionEpoch();
     return Epochs.isStale(target.getRegionEpoch(), last)
@@ -298,7 +301,7 @@ public final class MergeSource {
     if (replica.node().isLeader()) {
       if (++checksWaited % CHECKS_UNTIL_STUCK == 0) {
         RegionLookup.askAll(
-            replica); // the target may have skipped a successful merge by a snapshot
+            replica); // The target may have skipped a successful merge through a snapshot.
       }
       onWantRollback(replica.image().self(), merging.getCommit(), proven);
       return;
@@ -312,7 +315,7 @@ public final class MergeSource {
               ExtraMessage.newBuilder()
                   .setType(ExtraMessageType.MsgWantRollbackMerge)
                   .setIndex(merging.getCommit())
-                  .setWaitData(!proven) // otherwise unused in this message
+                  .setWaitData(!proven) // Reuses a field that this message does not need.
                   .build());
     }
   }
@@ -430,7 +433,7 @@ public final class MergeSource {
     }
   }
 
-  /** Returns an unanswered request to the loop, since the target still waits. */
+  /** Posts a pending catch-up request back to the loop, since the target is still waiting. */
   public void close() {
     if (catchUp != null && !handedOver) {
       replica.host().post(replica.regionId(), catchUp);
@@ -473,7 +476,10 @@ public final class MergeSource {
     replica.slot().yieldRange(() -> request.answer().accept(lastState(known, into)));
   }
 
-  /** Runs on the apply worker, which may just have split off regions that must keep their data. */
+  /**
+   * Returns the state of the unloaded region. Reads it on the apply worker, which may just have
+   * split off regions that must keep their data.
+   */
   private RegionLocalState lastState(Region known, Region into) {
     RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), known.getId());
     return RegionLocalState.newBuilder()
@@ -488,7 +494,7 @@ public final class MergeSource {
     RegionHandle handle = replica.store().directory().handle(region.getId());
     if ((handle != null && handle.mergedInto() != 0)
         || replica.store().directory().isDeparting(region.getId())) {
-      return false; // no leader is left to bring it up to date
+      return false; // No leader is left to bring it up to date.
     }
     ReadView here = viewOf(region.getId());
     long version = region.getRegionEpoch().getVersion();
@@ -523,7 +529,10 @@ public final class MergeSource {
     }
   }
 
-  /** A peer that lagged when it was removed left a tombstone with an epoch before the merge. */
+  /**
+   * Whether the tombstone shows that the target's local peer was removed. A peer that lagged when
+   * it was removed leaves a tombstone with an epoch from before the merge.
+   */
   private boolean isRemoved(Region tombstone, Region target, long peerId) {
     return !Epochs.isStale(tombstone.getRegionEpoch(), target.getRegionEpoch())
         || (tombstone.getRegionEpoch().getVersion() > 0 && localPeerId(tombstone) == peerId);

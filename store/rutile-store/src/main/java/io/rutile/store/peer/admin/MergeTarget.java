@@ -33,7 +33,8 @@ final class MergeTarget {
   void propose(PeerCommand.CommitMerge request) {
     long sourceId = request.command().getCommitMerge().getSource().getId();
     if (replica.node().isLeader()
-        && replica.store().directory().handle(sourceId) != null // a recovery may have stopped it
+        && replica.store().directory().handle(sourceId)
+            != null // Unsafe recovery may have stopped the source.
         && replica.appliedTerm() == replica.node().term()
         && request.epoch().equals(replica.image().epoch())
         && !LockReplication.defers(replica, request)) {
@@ -47,7 +48,10 @@ final class MergeTarget {
     }
   }
 
-  /** The target's size and max_ts do not cover the source's range yet. */
+  /**
+   * Handles an applied CommitMerge. The target's size and max_ts must be refreshed, since they do
+   * not cover the source's range yet.
+   */
   void onApplied(AdminOutcome.Merged merged) {
     FlightEvents.recordMerge(replica.regionId(), merged.source().getId());
     long sourceId = merged.source().getId();

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Asks the other members and PD whether a peer has been removed, or its region merged. The peer's
- * repair part handles the answers. Called on the store loop.
+ * repair component handles the responses. Called on the store loop.
  */
 public final class RegionLookup {
   private RegionLookup() {}
@@ -27,7 +27,10 @@ public final class RegionLookup {
     askPd(replica);
   }
 
-  /** Asks the others whether this peer is still a member, and its region still alive. */
+  /**
+   * Asks the other members whether this peer is still a member, and whether its region still
+   * exists.
+   */
   public static void askMembers(Replica replica) {
     ExtraMessage question =
         ExtraMessage.newBuilder().setType(ExtraMessageType.MsgCheckStalePeer).build();
@@ -36,7 +39,7 @@ public final class RegionLookup {
 
   public static void askPd(Replica replica) {
     if (!replica.image().initialized()) {
-      return; // it has no data, and only its leader can tell whether it is needed
+      return; // The peer has no data, and only its leader can tell whether it is needed.
     }
     long regionId = replica.regionId();
     RegionImage image = replica.image();

@@ -125,7 +125,7 @@ public final class Splits {
         });
   }
 
-  /** Null if the replica is corrupt. Runs on a worker. */
+  /** Scans the region on a worker. Returns null if the replica is corrupt. */
   private SplitScan.@Nullable Result measure(StoreContext store, RegionImage image, boolean force) {
     try {
       return SplitScan.run(store.engine(), image, config(), force);
@@ -160,7 +160,7 @@ public final class Splits {
     try {
       SplitPlan.checkKeys(replica.image(), splitRequests(keys, List.of()));
     } catch (RegionErrorException outside) {
-      return; // the sampled reads may predate a change of the range
+      return; // The sampled reads may predate a change of the range.
     }
     askForIds(replica.image().epoch(), keys, reason, new CompletableFuture<>());
   }
@@ -202,7 +202,7 @@ public final class Splits {
       try {
         splitKeys.add(Arrays.copyOf(key, MemComparable.encodedEnd(key, 0, key.length)));
       } catch (CorruptionException e) {
-        splitKeys.add(key); // a raw key
+        splitKeys.add(key); // A raw key has no timestamp.
       }
     }
     return List.copyOf(splitKeys);
@@ -260,9 +260,9 @@ public final class Splits {
   }
 
   /**
-   * Refuses a region ID that this store has or had. Only the leader can check this, before it
-   * proposes: each replica's store has different regions, and all replicas must apply a committed
-   * split.
+   * Returns an error if a new region ID is or was in use on this store. Only the leader can check
+   * this, before it proposes: each replica's store has different regions, and all replicas must
+   * apply a committed split.
    */
   private @Nullable RegionErrorException collision(List<SplitID> ids) {
     StoreContext store = replica.store();

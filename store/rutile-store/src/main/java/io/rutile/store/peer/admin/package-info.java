@@ -1,5 +1,5 @@
 /**
- * The part of a peer that changes the region through admin commands: conf change, split, merge,
+ * The peer component that changes the region through admin commands: conf change, split, merge,
  * flashback and log GC. Its entry point is {@code AdminCommands}.
  */
 @NullMarked

@@ -10,23 +10,25 @@ import java.util.concurrent.TimeUnit;
  * Decides which followers' appends enter a queue that is bounded by bytes. The others are dropped,
  * and their leaders resend them after a heartbeat.
  *
- * <p>Busy regions would take all free space before such a retry arrives. So refused regions join a
- * waiting line, and once the queue is half full, an append is admitted only if space remains for
+ * <p>Busy regions would take all free space before such a retry arrives. So rejected regions join a
+ * FIFO wait list, and once the queue is half full, an append is admitted only if space remains for
  * the regions ahead of it. Below half, every append is admitted, which keeps the disk busy between
  * retries.
  *
- * <p>The line may be full of regions that are merely catching up, so an append that a quorum may be
- * waiting for can overtake them. Only a limited number of bytes may overtake each head of the line,
- * so the line keeps moving.
+ * <p>The wait list may be full of regions that are merely catching up, so an append that a quorum
+ * may be waiting for can overtake them. Only a limited number of bytes may overtake each head of
+ * the list, so every waiter makes progress.
  *
  * <p>Thread-safe.
  */
 public final class AppendAdmission {
-  /** A region that has not retried for this long loses its place. */
+  /** A region that has not retried for this long is dropped from the wait list. */
   private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * @param offset the bytes of all appends that lined up before it
+   * A region in the wait list.
+   *
+   * @param offset the total bytes of all appends that joined the list before it
    */
   private record Place(long offset, long triedNanos) {}
 
@@ -69,7 +71,10 @@ public final class AppendAdmission {
     return admitted;
   }
 
-  /** Gives the region a place or renews it, and returns an upper bound of the bytes ahead of it. */
+  /**
+   * Adds the region to the wait list or renews its entry, and returns an upper bound of the bytes
+   * ahead of it.
+   */
   private long lineUp(long regionId) {
     long now = clock.monotonicNanos();
     Place known = line.get(regionId);

@@ -32,6 +32,8 @@ public final class LogAppend {
   private @Nullable LogAppend next;
 
   /**
+   * Creates an append.
+   *
    * @param state the hard state to store, or null if it is unchanged
    * @param snapshot the snapshot after which the log restarts, if any
    */
@@ -83,7 +85,10 @@ public final class LogAppend {
     return restartAt;
   }
 
-  /** Must be called before the append is handed to the log writer. */
+  /**
+   * Makes the log restart at this index. Must be called before the append is handed to the log
+   * writer.
+   */
   public void restartAt(long index) {
     restartAt = index;
   }

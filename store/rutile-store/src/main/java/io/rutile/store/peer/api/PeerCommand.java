@@ -28,19 +28,19 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Fails the command, because its peer does not exist or the store is closing. */
   default void refuse(RegionErrorException reason) {}
 
-  /** Handled by the peer's log part. */
+  /** Handled by the peer's log component. */
   sealed interface ForLog extends PeerCommand {}
 
-  /** Handled by its leadership part. */
+  /** Handled by the peer's leadership component. */
   sealed interface ForLeadership extends PeerCommand {}
 
-  /** Handled by its admin part. */
+  /** Handled by the peer's admin component. */
   sealed interface ForAdmin extends PeerCommand {}
 
-  /** Handled by its repair part. */
+  /** Handled by the peer's repair component. */
   sealed interface ForRepair extends PeerCommand {}
 
-  /** Rejected up front if the loop is backlogged, and never lost after that. */
+  /** A write. Rejected up front if the loop is backlogged, and never lost after that. */
   record Write(long regionId, WriteRequest request) implements PeerCommand {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -48,7 +48,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Rejected up front if the loop is backlogged, and never lost after that. */
+  /** A read. Rejected up front if the loop is backlogged, and never lost after that. */
   record Read(long regionId, ReadRequest request) implements PeerCommand {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -286,6 +286,6 @@ public sealed interface PeerCommand extends StoreCommand {
   /** The merge target has absorbed this region and owns its data. Never lost. */
   record Absorbed(long regionId) implements ForAdmin {}
 
-  /** The apply worker has worked off the backlog that the peer was waiting behind. Never lost. */
+  /** The apply worker has drained the backlog that the peer was waiting for. Never lost. */
   record ApplyDrained(long regionId) implements ForLog {}
 }

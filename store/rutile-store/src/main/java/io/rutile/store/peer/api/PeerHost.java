@@ -18,7 +18,7 @@ public interface PeerHost {
 
   void append(LogAppend append);
 
-  /** Bytes of the entries in this loop's mailbox. Any thread. */
+  /** Returns the size of the entries in this loop's mailbox. Thread-safe. */
   long queuedBytes();
 
   /**
@@ -41,6 +41,6 @@ public interface PeerHost {
 
   void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done);
 
-  /** Deletes the log of a region whose peer is gone. Any thread. */
+  /** Deletes the log of a region whose peer is gone. Thread-safe. */
   void dropLog(long regionId);
 }

@@ -59,16 +59,16 @@ public sealed interface StoreCommand
     }
   }
 
-  /** From the log writer, in order. Never lost. */
+  /** Appends that the log writer has made durable, in order. Never lost. */
   record Persisted(List<LogAppend> appends) implements StoreCommand {}
 
-  /** From an apply worker, in order for each region. Never lost. */
+  /** Results from an apply worker, in order for each region. Never lost. */
   record Applied(List<ApplyResult> results) implements StoreCommand {}
 
   /**
    * Creates the peer of a region that a split or unsafe recovery has stored. Never lost.
    *
-   * @param campaign whether it should campaign at once, as it does where the parent led
+   * @param campaign whether to campaign at once, as on the store that led the parent region
    */
   record CreatePeer(Region region, boolean campaign) implements StoreCommand {}
 
@@ -81,7 +81,7 @@ public sealed interface StoreCommand
   /**
    * The DR auto-sync state has changed. Never lost.
    *
-   * @param taken runs once all peers follow it
+   * @param taken runs once all peers have applied the new state
    */
   record ReplicationChanged(Runnable taken) implements ForAllPeers {}
 
@@ -110,8 +110,8 @@ public sealed interface StoreCommand
   /**
    * Reloads a peer that yielded its range to a snapshot that was then not installed. Never lost.
    *
-   * @param mergedInto the peer's known merge target. If it were forgotten, regions that yield in
-   *     turn could wait for each other forever
+   * @param mergedInto the peer's known merge target. If it were lost, regions that yield one after
+   *     another could wait for each other forever
    */
   record ReloadPeer(long regionId, Region mergedInto) implements StoreCommand {}
 
@@ -148,7 +148,7 @@ public sealed interface StoreCommand
   record HealthCheck(Consumer<Backlog> done) implements ForAllPeers {}
 
   /**
-   * The catch-up progress of a returning store's followers.
+   * The catch-up progress of a recovering store's followers.
    *
    * @param appliedSum the sum of their applied indexes, which changes as long as any of them is
    *     active

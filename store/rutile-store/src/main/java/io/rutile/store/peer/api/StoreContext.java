@@ -26,10 +26,11 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * The services that all peers of a store share. Each is thread-safe.
  *
- * @param settings may change at run time, except for {@code election} and {@code pools}
+ * @param settings the config, which may change at run time, except for {@code election} and {@code
+ *     pools}
  * @param cachedLogBytes the total size of all peers' entry caches
- * @param workers run the tasks that may block
- * @param imports uploaded SSTs that regions ingest
+ * @param workers the pools for tasks that may block
+ * @param imports the uploaded SSTs that regions ingest
  */
 public record StoreContext(
     long storeId,

@@ -1,6 +1,6 @@
 /**
- * The contract between a peer and its store: commands in, {@code PeerHost} and {@code PeerSlot}
- * out.
+ * The interface between a peer and its store. The peer receives commands, and calls {@code
+ * PeerHost} and {@code PeerSlot}.
  */
 @NullMarked
 package io.rutile.store.peer.api;

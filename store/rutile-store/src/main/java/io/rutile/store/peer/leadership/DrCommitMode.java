@@ -32,7 +32,10 @@ import java.util.Set;
  * centre has caught up.
  */
 public final class DrCommitMode {
-  /** Entries that the other data centre may lack when commits begin to wait for it. */
+  /**
+   * The maximum number of entries that the other data centre may lack when commits begin to wait
+   * for it.
+   */
   private static final long NEAR_ENTRIES = 50;
 
   private final Replica replica;

@@ -33,8 +33,8 @@ public final class Failover {
   public static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * The pause doubles after each campaign, so this many campaigns take about as long as Raft's
-   * election timeout.
+   * The maximum number of campaigns. The pause doubles after each, so together they take about as
+   * long as Raft's election timeout.
    */
   private static final int CAMPAIGNS_MAX = 5;
 
@@ -43,7 +43,9 @@ public final class Failover {
   private final LeaseKeeper lease;
   private LeaderStamp stamp = new LeaderStamp();
 
-  /** Until then a leader may rely on what this peer acknowledged before it was restarted. */
+  /**
+   * The time until which a leader may rely on what this peer acknowledged before it was restarted.
+   */
   private long restartEmbargoNanos;
 
   private @Nullable RegionImage watched;
@@ -51,7 +53,9 @@ public final class Failover {
   private boolean closed;
   private int campaigns;
 
-  /** An election is in flight until then, and another campaign would only disturb it. */
+  /**
+   * The time until which an election may be in flight, and another campaign would only disrupt it.
+   */
   private long waitUntilNanos;
 
   Failover(Replica replica, LeaseKeeper lease, boolean mayOweLease) {
@@ -123,7 +127,7 @@ public final class Failover {
     }
   }
 
-  /** The peer is destroyed; an attempt may still be scheduled. */
+  /** Called when the peer is destroyed. An attempt may still be scheduled. */
   public void close() {
     closed = true;
     // Give notice, because a reloaded peer cannot tell which leader it acknowledged. A removed peer
@@ -271,7 +275,10 @@ public final class Failover {
     return Math.floorMod(ready.indexOf(replica.peerId()) - first, ready.size());
   }
 
-  /** The leader stepped down, or a candidate failed in mid-election. */
+  /**
+   * Whether the region has no leader, because it stepped down or a candidate failed in
+   * mid-election.
+   */
   private boolean isLeaderless(LivenessView view) {
     return node.leaderId() == 0
         && node.elections().embargoTicks() == 0

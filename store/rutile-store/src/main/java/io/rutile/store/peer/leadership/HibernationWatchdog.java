@@ -29,9 +29,10 @@ public final class HibernationWatchdog {
   }
 
   /**
-   * Periodic work of a hibernated follower. A failover has usually ended by then.
+   * Checks on the leader of a hibernated follower. Called periodically, by which time a failover
+   * has usually ended.
    *
-   * @param ask whether to ask the leader for a sign of life
+   * @param ask whether to probe the leader
    */
   public void review(boolean ask) {
     if ((leaderUnreachable && failover.supportsLeader()) || failover.doubtsLeader()) {

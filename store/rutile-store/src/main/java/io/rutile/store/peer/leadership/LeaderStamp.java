@@ -14,7 +14,7 @@ final class LeaderStamp {
   private long storeId;
   private long epoch;
 
-  /** The Raft node has accepted a message from its leader. */
+  /** Records the stamp of a leader message that the Raft node has accepted. */
   void onLeaderMessage(RaftMessage message) {
     long messageTerm = message.getMessage().getTerm();
     if (messageTerm > term || message.getSupportRevision() >= revision) {

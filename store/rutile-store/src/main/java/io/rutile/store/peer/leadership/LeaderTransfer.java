@@ -41,12 +41,14 @@ import org.slf4j.LoggerFactory;
 public final class LeaderTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfer.class);
 
-  /** An offer that the store makes on its own is repeated after this long. */
+  /** The retry interval for offers that the store initiates itself. */
   private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long DISK_FULL_REPEAT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
+   * An offer of leadership.
+   *
    * @param accepted the applied index of each peer that has accepted
    */
   private record Offer(
@@ -133,7 +135,7 @@ public final class LeaderTransfer {
     return closest.isPresent();
   }
 
-  /** Returns false when no successor qualifies. */
+  /** Offers leadership to the successors that qualify. Returns false if there are none. */
   private boolean offerTo(Predicate<PeerProgress> qualifies, boolean urgent) {
     List<Long> successors = successors().stream().filter(qualifies).map(PeerProgress::id).toList();
     if (successors.isEmpty()) {
@@ -249,8 +251,8 @@ public final class LeaderTransfer {
   }
 
   /**
-   * The SNAPSHOT progress state is not enough: it is entered only once the snapshot is built, which
-   * may take long or fail.
+   * Whether the peer needs a snapshot. The SNAPSHOT progress state is not enough to tell: it is
+   * entered only once the snapshot is built, which may take long or fail.
    */
   private boolean needsSnapshot(PeerProgress successor) {
     // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
@@ -262,8 +264,8 @@ public final class LeaderTransfer {
   }
 
   /**
-   * A new leader probes at the end of its own log, so the applied index in an acceptance is a
-   * better estimate.
+   * Estimates the next index that a probed peer needs. A new leader probes at the end of its own
+   * log, so the applied index in the peer's acceptance is a better estimate.
    */
   private long probedIndex(PeerProgress successor) {
     Offer open = openOffer();

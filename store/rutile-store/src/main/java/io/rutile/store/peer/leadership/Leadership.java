@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leadership part of a peer: follows the Raft node's role, and publishes it to readers, region
+ * A peer's leadership component: tracks the Raft node's role, and publishes it to readers, region
  * observers and PD. Owned by: store loop.
  *
- * <p>A new leader, and one that has absorbed another region, first raises max_ts to a fresh
- * timestamp from PD. Otherwise a transaction could commit below a read that another store served.
+ * <p>A new leader, and one that has merged another region, first raises max_ts to a fresh timestamp
+ * from PD. Otherwise a transaction could commit below a read that another store served.
  */
 public final class Leadership {
   private static final Logger LOG = LoggerFactory.getLogger(Leadership.class);

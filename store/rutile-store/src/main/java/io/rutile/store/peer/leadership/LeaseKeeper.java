@@ -168,7 +168,7 @@ public final class LeaseKeeper {
       bind(replica.host().iterationNanos() + 1);
     }
     if (covered != wasCovered || (covered && hasNewEpoch(before))) {
-      node.ping(); // followers need the new stamps, and a returning follower has to catch up
+      node.ping(); // Followers need the new stamps, and a returning follower has to catch up.
     }
     Peer transferee = image.peer(node.leaderTransferee());
     if (covered && transferee != null && !view.canVote(transferee.getStoreId())) {

@@ -65,7 +65,7 @@ public final class PeerDisks {
         || replica.image().isMajority(member -> allows(usageOf(member), allowed))) {
       return null;
     }
-    replica.wake(); // a hibernated leader would never learn that space was freed
+    replica.wake(); // A hibernated leader would never learn that space was freed.
     List<Long> stores = new ArrayList<>();
     for (Peer member : replica.image().region().getPeersList()) {
       if (!allows(usageOf(member), allowed)) {

@@ -1,5 +1,5 @@
 /**
- * The part of a peer that gains, keeps and gives up leadership: the lease, failover, leader
+ * The peer component that gains, keeps and gives up leadership: the lease, failover, leader
  * transfer and region heartbeats. Its entry point is {@code Leadership}.
  */
 @NullMarked

@@ -38,7 +38,7 @@ final class ApplyWindow {
     return full || awaitsWorker;
   }
 
-  /** These entries were sent to the apply worker. */
+  /** Records entries that were sent to the apply worker. */
   void add(List<Entry> entries) {
     hasWaited = false;
     for (Entry entry : entries) {

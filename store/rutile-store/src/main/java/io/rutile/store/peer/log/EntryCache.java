@@ -27,7 +27,7 @@ final class EntryCache {
     return size == 0;
   }
 
-  /** Meaningful only when not empty. */
+  /** Returns the first cached index. Meaningful only if the cache is not empty. */
   long firstIndex() {
     return firstIndex;
   }

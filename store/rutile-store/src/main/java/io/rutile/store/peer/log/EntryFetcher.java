@@ -40,7 +40,7 @@ final class EntryFetcher {
     PeerHost host = replica.host();
     long regionId = replica.regionId();
     long term = replica.node().term();
-    long first = Math.max(low - 1, storage.firstIndex()); // an append names the preceding term
+    long first = Math.max(low - 1, storage.firstIndex()); // An append needs the previous term.
     // Half of the backlog at which the store drops incoming appends.
     long queuedBytesMax = replica.store().config().loopBacklogBytes() / 4;
     replica
@@ -69,7 +69,7 @@ final class EntryFetcher {
     boolean current = replica.node().isLeader() && replica.node().term() == fetched.term();
     RutileException failure = fetched.failure();
     if (current && failure != null && fetched.firstRead() >= storage.firstIndex()) {
-      throw failure; // not explained by a truncation in the meantime
+      throw failure; // No concurrent log truncation explains the failure.
     }
     replica.node().replication().onEntriesFetched();
     storage.withPage(current ? fetched.entries() : List.of(), drive);

@@ -30,7 +30,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log part of a peer: persists and applies Readys, and is the only writer of the {@link
+ * A peer's log component: persists and applies Readys, and is the only writer of the {@link
  * Replica}. Owned by: store loop.
  *
  * <p>Entries, hard state and snapshots go to the log writer, and a Ready's persisted messages wait
@@ -180,7 +180,7 @@ public final class PeerLog {
             List.of(),
             raftState(),
             null,
-            addressed)); // belongs to no Ready
+            addressed)); // Ready number 0: the append belongs to no Ready.
   }
 
   private void write(LogAppend append) {
@@ -212,7 +212,7 @@ public final class PeerLog {
     StoreContext store = replica.store();
     return message.getMsgType() == MessageType.MsgAppend
         && message.getEntriesCount() > 0
-        && message.getIndex() <= replica.node().lastIndex() // else Raft rejects it
+        && message.getIndex() <= replica.node().lastIndex() // Otherwise Raft rejects it anyway.
         && !store
             .logBacklog()
             .admitFollower(replica.regionId(), message, store.config().log().appendBacklogBytes());
@@ -256,7 +256,9 @@ public final class PeerLog {
     replica.storage().onPersisted(durable.entries());
     replica.node().onPersisted(durable.readyNumber());
     if (window.isFull() && isCacheFull()) {
-      replica.storage().evictCacheBelow(Long.MAX_VALUE); // they are read back when apply resumes
+      replica
+          .storage()
+          .evictCacheBelow(Long.MAX_VALUE); // The entries are read back when apply resumes.
     }
     if (restored) {
       replica.node().advanceApplied(replica.appliedIndex());
@@ -312,12 +314,15 @@ public final class PeerLog {
    * Picks up the apply worker's progress, unless it includes results that are still in the mailbox.
    */
   public boolean pollApplied() {
-    long index = handle.appliedIndex(); // before the events that it may include
+    long index =
+        handle
+            .appliedIndex(); // Read the index before the event count, so that no event it covers is
+                             // missed.
     boolean advanced = index > replica.appliedIndex() && handle.events() == events;
     if (advanced) {
       advanceApplied(index);
     }
-    window.settle(); // a snapshot may have replaced what was in flight
+    window.settle(); // A snapshot may have replaced the entries in flight.
     return advanced;
   }
 
@@ -381,7 +386,7 @@ public final class PeerLog {
       subscribed = forApplied;
       handle.follow(forApplied);
       if (forApplied && handle.appliedIndex() > replica.appliedIndex()) {
-        replica.markDirty(); // it was applied before the worker saw the subscription
+        replica.markDirty(); // Entries were applied before the worker saw the subscription.
       }
     }
   }

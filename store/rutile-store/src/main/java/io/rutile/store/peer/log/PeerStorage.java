@@ -216,13 +216,13 @@ public final class PeerStorage implements RaftStorage {
     page = List.of();
   }
 
-  /** Negative if the page does not hold the entry. */
+  /** Returns the entry's position in the page, or -1 if it is not there. */
   private int positionInPage(long index) {
     long position = page.isEmpty() ? -1 : index - page.getFirst().getIndex();
     return position < 0 || position >= page.size() ? -1 : (int) position;
   }
 
-  /** Reads entries [low, high) from disk, up to {@code maxBytes}. Any thread. */
+  /** Reads entries [low, high) from disk, up to {@code maxBytes}. Thread-safe. */
   List<Entry> read(long low, long high, long maxBytes) {
     List<Entry> entries = new ArrayList<>();
     if (low < high) {

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state that a peer's log determines: region metadata, apply progress and snapshot status,
- * together with the Raft node. Only this package changes it; the other parts read it. Owned by:
- * store loop.
+ * together with the Raft node. Only this package changes it; the other components read it. Owned
+ * by: store loop.
  */
 public final class Replica {
   /**
@@ -85,8 +85,9 @@ public final class Replica {
   }
 
   /**
-   * Startup has already restarted the log of a leader that applied ahead of it. Any other log that
-   * ends before the applied index has lost entries, and perhaps votes, so the peer must not run.
+   * Checks that the log reaches the applied index. Startup has already restarted the log of a
+   * leader that applied ahead of it. Any other log that ends earlier has lost entries, and perhaps
+   * votes, so the peer must not run.
    */
   private void requireLog(RaftApplyState applyState) {
     long applied = applyState.getAppliedIndex();

@@ -40,7 +40,7 @@ final class SnapshotReceiver {
   void install(Snapshot snapshot) {
     installing = snapshot;
     replica.onInstalling();
-    replica.handle().publish(null); // stops local reads of the data that is being replaced
+    replica.handle().publish(null); // Stop local reads of the data that is being replaced.
     StoreContext store = replica.store();
     long regionId = replica.regionId();
     long peerId = replica.peerId();

@@ -39,7 +39,7 @@ final class SnapshotSender {
   private static final int UNANSWERED_MAX = 3;
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /** The fewest voters that survive the loss of one. */
+  /** The minimum number of voters that tolerates one failure. */
   private static final int REDUNDANT_VOTERS = 3;
 
   private final Replica replica;
@@ -51,7 +51,7 @@ final class SnapshotSender {
   private long builtFor;
   private long builtIndex;
 
-  /** The log was truncated past a recent snapshot, and now another one is needed. */
+  /** Whether the log was truncated past a recent snapshot, so that another one is needed. */
   private boolean outrun;
 
   private @Nullable Snapshot built;
@@ -91,8 +91,8 @@ final class SnapshotSender {
   }
 
   /**
-   * Lifts the pacing for an urgent snapshot. At a low rate, a busy region's log could be truncated
-   * past every snapshot before it arrives.
+   * Lifts the throttle for an urgent snapshot. At a low rate, a busy region's log could be
+   * truncated past every snapshot before it arrives.
    */
   private void hurryIfUrgent() {
     if (outrun || lacksRedundancy()) {
@@ -118,8 +118,8 @@ final class SnapshotSender {
   }
 
   /**
-   * Uses store liveness, because a region that has just woken up has not counted its peers' silent
-   * ticks.
+   * Whether the peer's store is down. Uses store liveness, because a region that has just woken up
+   * has not counted its peers' silent ticks.
    */
   private boolean isStoreDown(long peerId) {
     Peer peer = replica.messenger().find(peerId);
@@ -227,7 +227,7 @@ final class SnapshotSender {
     builtIndex = snapshot == null ? Long.MAX_VALUE : snapshot.getMetadata().getIndex();
     builtNanos = replica.host().iterationNanos();
     if (snapshot != null && replica.node().isLeader()) {
-      replica.node().ping(); // the response makes the node ask for the snapshot again
+      replica.node().ping(); // The response makes the node request the snapshot again.
       replica.markDirty();
     }
   }

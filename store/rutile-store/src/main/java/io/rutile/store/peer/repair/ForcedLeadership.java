@@ -64,14 +64,16 @@ final class ForcedLeadership {
         (long) STEP_ELECTION_TIMEOUTS * replica.store().config().election().electionTicks();
   }
 
-  /** Whether the peer leads without the lost voters and has applied all that it inherited. */
+  /**
+   * Whether the peer leads without the lost voters, and has applied all entries of earlier terms.
+   */
   boolean leads() {
     RaftNode node = replica.node();
     return replica.isRecovering() && node.isLeader() && replica.appliedTerm() == node.term();
   }
 
   void enter(Set<Long> failedStores, Runnable done) {
-    // Learners too, since an entry that is not applied yet may promote one.
+    // Include learners, since an unapplied entry may promote one.
     Set<Long> failed =
         replica.image().region().getPeersList().stream()
             .filter(member -> failedStores.contains(member.getStoreId()))
@@ -96,7 +98,7 @@ final class ForcedLeadership {
     waitWith(done);
   }
 
-  /** Why this peer must not lead without the failed ones; null if it may. */
+  /** Returns the reason why this peer must not become force leader, or null if it may. */
   private @Nullable String obstacle(Set<Long> failed) {
     if (failed.isEmpty() || failed.contains(replica.peerId())) {
       return "this peer has failed, or no other has";

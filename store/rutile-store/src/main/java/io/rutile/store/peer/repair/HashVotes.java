@@ -147,7 +147,7 @@ final class HashVotes {
 
   private void onOutvoted(Vote mine) {
     long now = replica.host().iterationNanos();
-    // Half, because the first hash may have taken longer than the second.
+    // Require only half the delay, because the first hash may have taken longer than the second.
     long confirmNanos = replica.store().config().scrub().recheckDelay().toNanos() / 2;
     if (outvotedIndex == 0) {
       outvotedIndex = mine.index();

@@ -19,11 +19,12 @@ final class RecoveryReport {
   private RecoveryReport() {}
 
   /**
-   * PD ranks the survivors by term, then by index, so the reported term is that of the last entry.
-   * The current term would favor a lagging peer that has merely seen a new leader's term.
+   * Builds the report. PD ranks the survivors by term, then by index, so the reported term is that
+   * of the last entry. The current term would favor a lagging peer that has merely seen a new
+   * leader's term.
    *
-   * @param forced whether the peer leads without a majority
-   * @param changing whether it has proposed a change of the epoch that is not applied yet
+   * @param forced whether the peer is a force leader
+   * @param changing whether it has proposed an epoch change that is not applied yet
    */
   static PeerReport of(Replica replica, boolean forced, boolean changing) {
     RaftStatus status = replica.node().status();

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The repair part of a peer: stale peer checks, consistency checks, replacing lost data and unsafe
+ * A peer's repair component: stale peer checks, consistency checks, replacing lost data and unsafe
  * recovery. Owned by: store loop.
  */
 public final class Repair {

@@ -84,8 +84,9 @@ final class StalePeerCheck {
   }
 
   /**
-   * A removed voter finds out when it campaigns. A learner never campaigns, so it asks after one to
-   * two election timeouts, depending on its region, and then with exponential backoff.
+   * Whether a learner should ask the other members now. A removed voter finds out when it
+   * campaigns. A learner never campaigns, so it asks after one to two election timeouts, depending
+   * on its region, and then with exponential backoff.
    */
   private boolean isLearnerDue() {
     int timeout = replica.store().config().election().electionTicks();
@@ -97,7 +98,8 @@ final class StalePeerCheck {
   }
 
   /**
-   * If this peer has a leader, it will soon apply the split. Otherwise it may have been removed.
+   * Called when this peer's range blocks a split region's vote. If this peer has a leader, it will
+   * soon apply the split. Otherwise it may have been removed.
    */
   void onBlocksVote() {
     if (missingTicks > 0) {
@@ -163,13 +165,13 @@ final class StalePeerCheck {
     boolean here = false;
     for (Region successor : successors) {
       if (successor.getRegionEpoch().getVersion() <= image.version()) {
-        return; // PD may learn of one half of a split before the other
+        return; // PD may learn of one half of a split before the other.
       }
       here |=
           successor.getPeersList().stream().anyMatch(each -> each.getStoreId() == store.storeId())
               || store.directory().handle(successor.getId()) != null;
       if (merge.isBehind(successor)) {
-        into = successor; // it may still have to absorb this region
+        into = successor; // Its local peer may still have to merge this region.
       }
     }
     LOG.atInfo()
@@ -179,7 +181,7 @@ final class StalePeerCheck {
     if (here) {
       merge.onMergedElsewhere(into);
     } else {
-      replica.slot().destroy(); // no peer on this store will take over its data
+      replica.slot().destroy(); // No peer on this store will take over the data.
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The part of a peer that finds and fixes a stale, inconsistent or incomplete replica, and runs
+ * The peer component that finds and fixes a stale, inconsistent or incomplete replica, and runs
  * unsafe recovery. Its entry point is {@code Repair}.
  */
 @NullMarked

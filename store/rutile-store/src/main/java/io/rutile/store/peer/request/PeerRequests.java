@@ -35,7 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request part of a peer: checks reads and writes, queues them, and completes or fails them.
+ * A peer's request component: checks reads and writes, queues them, and completes or fails them.
  * Owned by: store loop.
  */
 public final class PeerRequests {
@@ -284,7 +284,8 @@ public final class PeerRequests {
   }
 
   /**
-   * Returns the writes that these committed entries decide, and extends the lease by the newest.
+   * Returns the pending writes up to the last committed entry, and extends the lease based on the
+   * newest.
    */
   public List<PendingWrite> onCommitted(List<Entry> committed) {
     List<PendingWrite> decided = writes.takeUpTo(committed.getLast().getIndex());
@@ -300,7 +301,7 @@ public final class PeerRequests {
     return decided;
   }
 
-  /** Takes a confirmed read index. On the leader, the confirmation also extends the lease. */
+  /** Handles a confirmed read index. On the leader, the confirmation also extends the lease. */
   public void onReadState(ReadState read) {
     long askedNanos = reads.onAnswer(read.requestContext(), read.index());
     if (askedNanos != Long.MIN_VALUE && replica.node().isLeader()) {
@@ -317,7 +318,7 @@ public final class PeerRequests {
     reads.release(replica.appliedIndex(), this::serve);
     RaftNode node = replica.node();
     for (Wait wait : List.copyOf(appliedWaits)) {
-      if (!node.isLeader() || node.term() != wait.term()) { // its entries may have been replaced
+      if (!node.isLeader() || node.term() != wait.term()) { // Its entries may have been replaced.
         appliedWaits.remove(wait);
         wait.done().completeExceptionally(RegionErrors.staleCommand());
       } else if (replica.appliedIndex() >= wait.index()) {
@@ -354,7 +355,10 @@ public final class PeerRequests {
     reads.retryAll();
   }
 
-  /** Fails what only a leader can complete. Proposed writes stay, since they may still commit. */
+  /**
+   * Fails the requests that only a leader can complete. Proposed writes stay, since they may still
+   * commit.
+   */
   public void onStepDown() {
     RegionErrorException error = replica.notLeader();
     failAdminCommands(error);

@@ -61,7 +61,7 @@ final class ReadQueue {
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>(1);
   private long nextId;
 
-  /** False only if all three queues are empty, which saves most peers from touching them. */
+  /** False only if all three queues are empty. Lets most peers skip checking the queues. */
   private boolean busy;
 
   ReadQueue(Replica replica) {

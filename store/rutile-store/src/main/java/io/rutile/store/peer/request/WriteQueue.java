@@ -28,9 +28,9 @@ import java.util.concurrent.CompletableFuture;
  * loop.
  *
  * <p>Writes of one loop iteration share an entry if their header flags agree and it stays below 40%
- * of the maximum entry size. A write above 20% goes alone. On a crowded loop, writes also wait for
- * the region's earlier ones, since an entry costs each replica about the same however many writes
- * it holds.
+ * of the maximum entry size. A write above 20% gets its own entry. When many of the loop's peers
+ * are active, writes also wait for the region's earlier ones, since an entry costs each replica
+ * about the same however many writes it holds.
  */
 final class WriteQueue {
   private static final double BATCH_SHARE = 0.4;
@@ -64,9 +64,9 @@ final class WriteQueue {
   }
 
   /**
-   * Proposes the queued writes if they are due, or fails them on a follower. On a crowded loop they
-   * wait until earlier writes are applied, not just committed: those clients often write again at
-   * once, and can then join the batch.
+   * Proposes the queued writes if they are due, or fails them on a follower. When many of the
+   * loop's peers are active, they wait until earlier writes are applied, not just committed: those
+   * clients often write again at once, and can then join the batch.
    */
   void release() {
     if (waiting.isEmpty()) {
@@ -146,7 +146,7 @@ final class WriteQueue {
     try {
       long index = node.propose(ByteString.EMPTY, data);
       if (batch.getFirst().alone()) {
-        node.applyControl().markBarrier(); // an ingest, which may be refused when it is applied
+        node.applyControl().markBarrier(); // An ingest may be rejected when it is applied.
       }
       boolean unconditional =
           !node.applyControl().hasPendingBarrier() && !image.region().getIsInFlashback();
@@ -182,7 +182,7 @@ final class WriteQueue {
     return all;
   }
 
-  /** Notes the log write in the timelines of the writes that it made durable. */
+  /** Records the log write in the timelines of the writes that it made durable. */
   void onPersisted(LogAppend append) {
     if (inFlight.isEmpty() || append.entries().isEmpty()) {
       return;
@@ -218,8 +218,8 @@ final class WriteQueue {
   }
 
   /**
-   * Writes of an earlier term may have higher indexes than those that replaced them in the log.
-   * Each is decided when its own index commits.
+   * Like {@link #takeUpTo}, for writes of several terms. Writes of an earlier term may have higher
+   * indexes than those that replaced them in the log. Each is resolved when its own index commits.
    */
   private List<PendingWrite> takeOfSeveralTerms(long index) {
     List<PendingWrite> taken = new ArrayList<>();

@@ -1,5 +1,5 @@
 /**
- * The part of a peer that checks, batches and answers reads and writes. Its entry point is {@code
+ * The peer component that checks, batches and completes reads and writes. Its entry point is {@code
  * PeerRequests}.
  */
 @NullMarked
