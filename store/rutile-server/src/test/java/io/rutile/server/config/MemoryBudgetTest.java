@@ -89,7 +89,7 @@ class MemoryBudgetTest {
     MemoryBudget largeHeap = plan(Map.of(), new Machine(2, 4 * GIB, 3 * GIB));
     assertThat(largeHeap.fits()).as("%s", largeHeap).isTrue();
     assertThat(plan(Map.of("rocksdb.write-buffer-limit", "0KB"), small).memtableBytes())
-        .as("no limit: as many as the families may have")
+        .as("no limit: the sum of the per-CF limits")
         .isGreaterThan(GIB);
   }
 

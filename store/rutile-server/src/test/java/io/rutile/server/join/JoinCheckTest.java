@@ -120,7 +120,7 @@ class JoinCheckTest {
         .isEmpty();
     assertThat(advice).singleElement().asString().contains("raft-store-max-leader-lease");
     page = "{\"raftstore\": {\"raft-base-tick-interval\": \"1s200ms\"}}";
-    assertThat(obstacles(APIVersion.V1)).as("a little difference does no harm").isEmpty();
+    assertThat(obstacles(APIVersion.V1)).as("a small difference is allowed").isEmpty();
   }
 
   @Test
@@ -151,7 +151,7 @@ class JoinCheckTest {
         .as("no TiKV store is left")
         .isEqualTo("8.5.0");
     assertThat(new JoinCheck(List.of(rutile("9.0.0")), null).versionToReport(null))
-        .as("PD refuses lower ones")
+        .as("PD rejects lower versions")
         .isEqualTo("9.0.0");
   }
 

@@ -45,7 +45,7 @@ class BackgroundBudgetTest {
     }
     after(300, 1000, QUIET);
 
-    assertThat(after(2, 1000, 5 * QUIET)).as("once the debt is paid").isEqualTo(MIN);
+    assertThat(after(2, 1000, 5 * QUIET)).as("after a long quiet period").isEqualTo(MIN);
   }
 
   @Test

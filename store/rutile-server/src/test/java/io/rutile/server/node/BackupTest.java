@@ -333,7 +333,7 @@ class BackupTest {
                     .addSplitKeys(string("t7"))
                     .build());
     assertThat(split.getRegionsList())
-        .as("clients look for the region that they knew, and for others")
+        .as("the response lists the original region and the new ones")
         .hasSize(4)
         .extracting(Region::getId)
         .contains(before.getRegionId())
@@ -377,7 +377,7 @@ class BackupTest {
     assertThat(files(all)).extracting(File::getTotalKvs).containsExactlyInAnyOrder(1L, 1L, 1L);
     assertThat(all)
         .extracting(answer -> answer.getStartKey().toStringUtf8())
-        .as("one region has no room for a key")
+        .as("one region's range holds no encodable key")
         .containsExactlyInAnyOrder("w", "w2", "w2x");
     assertThat(all)
         .extracting(answer -> answer.getEndKey().toStringUtf8())

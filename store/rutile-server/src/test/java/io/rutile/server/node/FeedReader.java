@@ -81,7 +81,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
 
   private void take(Event event) {
     Key key = new Key(event.getRequestId(), event.getRegionId());
-    assertThat(errors).as("more after an error").doesNotContainKey(key);
+    assertThat(errors).as("event after an error").doesNotContainKey(key);
     if (event.getError().hasDuplicateRequest()) {
       duplicates++; // The earlier subscription continues.
       return;

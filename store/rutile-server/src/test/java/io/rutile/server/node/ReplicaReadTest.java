@@ -60,7 +60,9 @@ class ReplicaReadTest {
       assertThat(safeTs(node.storeId())).as("an open lock holds it back").isLessThan(above);
       GetResponse refused = stores.get(stale(key, node.storeId()), key, above);
       if (node.storeId() == stores.leaderStore(key)) {
-        assertThat(refused.getError().hasLocked()).as("the leader reads as ever").isTrue();
+        assertThat(refused.getError().hasLocked())
+            .as("the leader serves it as a normal read")
+            .isTrue();
       } else {
         assertThat(refused.getRegionError().hasDataIsNotReady()).isTrue();
         assertThat(refused.getRegionError().getDataIsNotReady().getSafeTs()).isLessThan(above);

@@ -18,7 +18,7 @@ class SpaceReserveTest {
     Path file = directory.resolve("space_placeholder_file");
     assertThat(file).hasSize(100 << 20);
     assertThat(Files.getFileStore(directory).getUnallocatedSpace())
-        .as("the blocks are taken, whatever others do on this disk meanwhile")
+        .as("the blocks are allocated, allowing for other activity on this disk")
         .isLessThan(free - (20 << 20));
     SpaceReserve.free(directory);
     assertThat(file).doesNotExist();

@@ -94,7 +94,7 @@ final class FakeStorage {
 
   private static RawPutResponse refused(Throwable failure) {
     if (!(failure instanceof RegionErrorException refusal)) {
-      throw new IllegalStateException("the storage answers what it cannot do", failure);
+      throw new IllegalStateException("expected a region error", failure);
     }
     return RawPutResponse.newBuilder().setRegionError(refusal.error()).build();
   }

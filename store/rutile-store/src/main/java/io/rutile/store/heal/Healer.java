@@ -425,7 +425,7 @@ public final class Healer implements Agent {
     } else {
       LOG.atWarn()
           .addKeyValue("file", file.name())
-          .log("no replica needs the corrupt file any more; a restart of the store drops it");
+          .log("corrupt file is no longer used and will be dropped when the store restarts");
       awaitingClose.add(file.name());
     }
   }

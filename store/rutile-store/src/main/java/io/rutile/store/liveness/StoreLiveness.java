@@ -277,7 +277,7 @@ public final class StoreLiveness implements Agent {
     }
     view = new LivenessView(self.incarnation(), standings, standingDown);
     if (standingDown != old.isStandingDown()) {
-      LOG.warn(standingDown ? "store is unfit, giving up its leaders" : "store may lead again");
+      LOG.warn(standingDown ? "store is unhealthy, giving up its leaders" : "store may lead again");
     }
     host().onViewChanged();
     return urgent || supportChanged;

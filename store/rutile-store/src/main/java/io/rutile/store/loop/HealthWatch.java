@@ -224,7 +224,7 @@ final class HealthWatch implements Agent {
               .addKeyValue("log_write_ms", millis(disk.pendingNanos(Io.LOG)))
               .addKeyValue("data_write_ms", millis(disk.pendingNanos(Io.DATA)))
               .addKeyValue("data_sync_ms", millis(disk.pendingNanos(Io.DATA_SYNC)))
-              .log("disk is not responding, transferring leaders to stores whose disks are");
+              .log("disk is not responding, transferring leaders to healthy stores");
     }
   }
 

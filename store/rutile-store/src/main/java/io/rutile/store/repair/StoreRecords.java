@@ -103,7 +103,7 @@ public final class StoreRecords {
           || state.getState() == PeerState.Applying
           || LocalRecords.isBeingRemoved(state, storeId)) {
         continue; // The peer is gone, or the next start installs its snapshot or finishes its
-                  // removal.
+        // removal.
       }
       Region region = state.getRegion();
       String reason = findProblem(state, storeId);

@@ -273,7 +273,7 @@ public final class Splits {
         LOG.atError()
             .addKeyValue("region_id", replica.regionId())
             .addKeyValue("new_region_id", id)
-            .log("split refused: PD allocated a region ID that is in use; it may have lost data");
+            .log("split rejected: PD allocated a region ID that is in use; it may have lost data");
         return RegionErrors.serverIsBusy(
             "PD allocated region ID " + id + " for the split, but that ID is in use");
       }

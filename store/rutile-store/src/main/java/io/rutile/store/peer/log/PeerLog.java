@@ -317,7 +317,7 @@ public final class PeerLog {
     long index =
         handle
             .appliedIndex(); // Read the index before the event count, so that no event it covers is
-                             // missed.
+    // missed.
     boolean advanced = index > replica.appliedIndex() && handle.events() == events;
     if (advanced) {
       advanceApplied(index);

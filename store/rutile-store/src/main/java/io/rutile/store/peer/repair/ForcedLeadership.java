@@ -101,7 +101,7 @@ final class ForcedLeadership {
   /** Returns the reason why this peer must not become force leader, or null if it may. */
   private @Nullable String obstacle(Set<Long> failed) {
     if (failed.isEmpty() || failed.contains(replica.peerId())) {
-      return "this peer has failed, or no other has";
+      return "the failed stores include this one, or hold none of the region's peers";
     }
     if (replica.isInstalling()) {
       return "this peer is applying a snapshot";
