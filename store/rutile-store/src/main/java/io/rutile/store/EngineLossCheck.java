@@ -42,10 +42,9 @@ final class EngineLossCheck {
       if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
         throw lost(start + ", but the engine expects entry " + expected);
       }
-    } else if (firstIndex
-            > InitialStates.LOG_INDEX
-                + 1 // At the initial index, a replayed split creates the region.
+    } else if (firstIndex > InitialStates.LOG_INDEX + 1
         && LocalRecords.regionState(engine, regionId) == null) {
+      // A log at the initial index is fine: a replayed split creates its region.
       throw lost(start + ", but the engine does not have the region");
     }
   }

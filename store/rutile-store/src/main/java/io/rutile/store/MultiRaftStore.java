@@ -575,8 +575,8 @@ final class MultiRaftStore implements Store {
 
   @Override
   public void close() {
-    snapshotPace()
-        .onUrgentSnapshot(); // Lift the throttle, because closing waits for the snapshot builders.
+    // Lift the throttle, because closing waits for the snapshot builders.
+    snapshotPace().onUrgentSnapshot();
     agents.close();
   }
 }

@@ -106,8 +106,8 @@ public final class ConfChanger {
 
   private void applyAll(List<ConfChangeSingle> changes) {
     for (ConfChangeSingle change : changes) {
-      if (change.getNodeId()
-          != 0) { // The state machine sets the node ID of a rejected change to 0.
+      // The state machine sets the node ID of a rejected change to 0.
+      if (change.getNodeId() != 0) {
         apply(change.getChangeType(), change.getNodeId());
       }
     }

@@ -158,11 +158,8 @@ class SilentClientsTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> {
-            stores.commit(
-                KEY,
-                stores.prewrite(
-                    KEY,
-                    VALUE)); // Keep writing until the quota is exhausted and the client is dropped.
+            // Keep writing until the quota is exhausted and the client is dropped.
+            stores.commit(KEY, stores.prewrite(KEY, VALUE));
             return waitingBytes() < VALUE.length();
           });
       client.read();

@@ -288,8 +288,8 @@ public final class StoreLiveness implements Agent {
   }
 
   private static Long2ObjectHashMap<Standing> newStandings() {
-    return new Long2ObjectHashMap<>(
-        8, 0.65f, false); // Disable iterator caching, because many threads read the map.
+    // Disable iterator caching, because many threads read the map.
+    return new Long2ObjectHashMap<>(8, 0.65f, false);
   }
 
   private boolean isMajorityFit() {

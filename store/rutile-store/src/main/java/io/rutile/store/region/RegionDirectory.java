@@ -102,8 +102,8 @@ public final class RegionDirectory {
     }
     List<RegionImage> snapshot = rangeClaims.get(created.id());
     if (snapshot != null && !overlap(snapshot, List.of(created))) {
-      return false; // The region has since moved to another range, and a snapshot is restoring it
-      // there.
+      // The region has since moved to another range, and a snapshot is restoring it there.
+      return false;
     }
     splitClaims.put(created.id(), created);
     return true;

@@ -102,8 +102,8 @@ public final class StoreRecords {
       if (state.getState() == PeerState.Tombstone
           || state.getState() == PeerState.Applying
           || LocalRecords.isBeingRemoved(state, storeId)) {
-        continue; // The peer is gone, or the next start installs its snapshot or finishes its
-        // removal.
+        // The peer is gone, or the next start installs its snapshot or finishes its removal.
+        continue;
       }
       Region region = state.getRegion();
       String reason = findProblem(state, storeId);

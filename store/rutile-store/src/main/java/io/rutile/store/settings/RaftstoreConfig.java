@@ -497,8 +497,8 @@ public record RaftstoreConfig(
     long logBytes = regionBytes * 3 / 4;
     return Map.of(
         "raftstore.raft-log-gc-size-limit", logBytes + "",
-        "raftstore.raft-log-gc-count-limit",
-            Math.max(1, logBytes >> 10) + "", // Assumes entries of 1 KiB.
+        // Assumes entries of 1 KiB.
+        "raftstore.raft-log-gc-count-limit", Math.max(1, logBytes >> 10) + "",
         "raftstore.region-split-check-diff", regionBytes / 16 + "");
   }
 

@@ -95,8 +95,8 @@ public record ReadIndexContext(
         case TIKV_LOCK ->
             locks.add(LockInfo.parseFrom(parts.readRawBytes(parts.readRawVarint32())));
         default -> {
-          return new ReadIndexContext(
-              name, true, reads, locks); // TiKV also stops at an unknown field.
+          // TiKV also stops at an unknown field.
+          return new ReadIndexContext(name, true, reads, locks);
         }
       }
     }

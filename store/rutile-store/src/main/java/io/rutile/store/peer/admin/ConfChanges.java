@@ -277,8 +277,8 @@ public final class ConfChanges {
     if (changed.error() != null) {
       return;
     }
-    boolean leads =
-        replica.node().isLeader(); // Read this first, since the change may remove this peer.
+    // Read this first, since the change may remove this peer.
+    boolean leads = replica.node().isLeader();
 
     replica.node().applyConfChange(changed.change());
     leadership.drMode().follow();

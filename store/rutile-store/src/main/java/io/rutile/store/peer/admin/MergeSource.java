@@ -300,8 +300,8 @@ public final class MergeSource {
     boolean proven = provesFailure(merging.getTarget());
     if (replica.node().isLeader()) {
       if (++checksWaited % CHECKS_UNTIL_STUCK == 0) {
-        RegionLookup.askAll(
-            replica); // The target may have skipped a successful merge through a snapshot.
+        // The target may have skipped a successful merge through a snapshot.
+        RegionLookup.askAll(replica);
       }
       onWantRollback(replica.image().self(), merging.getCommit(), proven);
       return;

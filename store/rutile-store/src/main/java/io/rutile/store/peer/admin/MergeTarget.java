@@ -33,8 +33,8 @@ final class MergeTarget {
   void propose(PeerCommand.CommitMerge request) {
     long sourceId = request.command().getCommitMerge().getSource().getId();
     if (replica.node().isLeader()
-        && replica.store().directory().handle(sourceId)
-            != null // Unsafe recovery may have stopped the source.
+        // Unsafe recovery may have stopped the source.
+        && replica.store().directory().handle(sourceId) != null
         && replica.appliedTerm() == replica.node().term()
         && request.epoch().equals(replica.image().epoch())
         && !LockReplication.defers(replica, request)) {

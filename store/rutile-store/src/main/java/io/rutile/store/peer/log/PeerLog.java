@@ -256,9 +256,8 @@ public final class PeerLog {
     replica.storage().onPersisted(durable.entries());
     replica.node().onPersisted(durable.readyNumber());
     if (window.isFull() && isCacheFull()) {
-      replica
-          .storage()
-          .evictCacheBelow(Long.MAX_VALUE); // The entries are read back when apply resumes.
+      // The entries are read back when apply resumes.
+      replica.storage().evictCacheBelow(Long.MAX_VALUE);
     }
     if (restored) {
       replica.node().advanceApplied(replica.appliedIndex());
@@ -314,10 +313,8 @@ public final class PeerLog {
    * Picks up the apply worker's progress, unless it includes results that are still in the mailbox.
    */
   public boolean pollApplied() {
-    long index =
-        handle
-            .appliedIndex(); // Read the index before the event count, so that no event it covers is
-    // missed.
+    // Read the index before the event count, so that no event it covers is missed.
+    long index = handle.appliedIndex();
     boolean advanced = index > replica.appliedIndex() && handle.events() == events;
     if (advanced) {
       advanceApplied(index);
