@@ -20,7 +20,7 @@ class WriteQuotaTest {
   @Test
   void writesAboveTheLimitWaitUpToTheMaximumDelay() {
     quota.setLimit(1000, TimeUnit.MILLISECONDS.toNanos(500));
-    write(100); // 100 ms of the quota
+    write(100); // uses 100 ms of quota
     write(400); // proposed at 100 ms
     write(1); // due at 500 ms
     write(1); // due after the maximum delay

@@ -221,7 +221,7 @@ class BadInputTest {
     }
   }
 
-  /** An append from a non-member, for a region that may be unknown. */
+  /** Builds an append from a non-member, for a region that may be unknown. */
   private static RaftMessage append(SimCluster cluster, long regionId, long version, Region known) {
     return message(cluster, regionId, version, known.getPeers(0).getId())
         .setMessage(
@@ -237,7 +237,7 @@ class BadInputTest {
         .build();
   }
 
-  /** A vote request from a newer region whose range overlaps a local one. */
+  /** Builds a vote request from a newer region whose range overlaps a local one. */
   private static RaftMessage vote(SimCluster cluster) {
     return message(cluster, FOREIGN_REGION, 99, FOREIGN_REGION + 2)
         .setStartKey(ByteString.copyFromUtf8("a"))

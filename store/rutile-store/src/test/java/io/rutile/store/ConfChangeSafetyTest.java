@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The leader refuses conf changes that would make its region unavailable. The test acts as a PD
+ * The leader rejects conf changes that would make its region unavailable. The test acts as a PD
  * with outdated information.
  */
 class ConfChangeSafetyTest {
@@ -224,7 +224,7 @@ class ConfChangeSafetyTest {
         .isTrue();
   }
 
-  /** Loses every write that was not synced. */
+  /** Crashes the store, discarding every unsynced write. */
   private void cutPower(int store) {
     cluster.crash(store, () -> 0, () -> 0);
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How a store handles corrupt data. The test plays PD. */
+/** Tests how a store handles corrupt data. The test acts as PD. */
 class CorruptionTest {
   /** A key in each of three regions. The corrupt file spans the first two. */
   private static final List<String> KEYS = List.of("a", "h", "t");
@@ -134,7 +134,8 @@ class CorruptionTest {
 
     client.put("b5", "readable");
     cluster.runNanos(5 * SECOND);
-    // Without the sync, a scan would still pass over the corrupt old value under the staged one.
+    // Without the sync, a scan would still read the corrupt old value, which the staged write only
+    // shadows.
     cluster.engine(1).sync();
     assertThat(cluster.runUntil(() -> stored(2, "b99"), 180 * SECOND)).isTrue();
   }
@@ -451,7 +452,7 @@ class CorruptionTest {
             new KeyRange(bytes(badKey), bytes(badKey + "~")));
   }
 
-  /** The error that a client gets for a read on the corrupt store. */
+  /** Reads the key on the corrupt store, and returns the error that a client would get. */
   private Throwable read(String key) {
     Throwable failure = catchThrowable(() -> stored(BAD, key));
     return cluster.store(BAD).onReadFailure(region(key).getId(), failure);

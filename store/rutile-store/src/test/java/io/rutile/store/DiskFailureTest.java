@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Stores with real threads, whose disk is full, failing, or filled by the Raft log. */
+/** Tests stores with real threads on a disk that is full, failing, or filled by the Raft log. */
 @Timeout(120)
 class DiskFailureTest {
   private static final Duration TICK = Duration.ofMillis(20);
@@ -106,7 +106,7 @@ class DiskFailureTest {
             });
   }
 
-  /** Fills the disk, and returns the writes that were in flight. All later ones are rejected. */
+  /** Fills the disk, and returns the writes that were in flight. All later writes are rejected. */
   private List<CompletableFuture<Applied>> fill(Store store, RegionContext context) {
     injectedFailure = Kind.NO_SPACE;
     List<CompletableFuture<Applied>> writes = new ArrayList<>();
@@ -192,7 +192,7 @@ class DiskFailureTest {
     }
   }
 
-  /** No region's own limits would trigger log GC here. */
+  /** The per-region limits are set too high to trigger log GC in this test. */
   @ParameterizedTest
   @CsvSource({"65536, 1000000000", "1000000000, 60000"})
   void regionsCompactTheirLogsWhenTheTotalIsTooLarge(long threshold, long available) {

@@ -22,13 +22,19 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** DR auto-sync on three stores, of which the last is in its own data center. The test plays PD. */
+/**
+ * Tests DR auto-sync on three stores, with the last store in a second data center. The test acts as
+ * PD.
+ */
 class DrAutoSyncTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int WEST = 2;
   @TempDir Path directory;
 
-  /** A region with replicas in both data centers, led by the first store. */
+  /**
+   * Returns a cluster whose region has replicas in both data centers and its leader on the first
+   * store.
+   */
   private SimCluster cluster(long seed, RaftstoreConfig config) {
     SimCluster cluster = new SimCluster(seed, 3, config, directory);
     for (int i = 0; i < 3; i++) {

@@ -36,7 +36,7 @@ class FollowerReadTest {
 
   @TempDir Path directory;
 
-  /** Every timestamp that a read has raised max_ts to. */
+  /** The timestamps that reads have raised max_ts to. */
   private final List<Long> raised = new ArrayList<>();
 
   private SimCluster cluster;
@@ -112,8 +112,8 @@ class FollowerReadTest {
   }
 
   /**
-   * Optionally makes the leader behave like TiKV, which is sent one ReadIndex request per read, in
-   * TiKV's format.
+   * If {@code tikv} is set, makes the leader behave like TiKV, so that followers send it one
+   * ReadIndex request per read, in TiKV's format.
    */
   private void answerAsTikv(boolean tikv) {
     if (tikv) {

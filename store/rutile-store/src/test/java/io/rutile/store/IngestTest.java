@@ -38,8 +38,8 @@ class IngestTest {
   @TempDir Path directory;
 
   /**
-   * One store's uploaded SSTs, which survive restarts. Each holds one key, with itself as the
-   * value.
+   * One store's uploaded SSTs, which survive restarts. Each SST holds one key, whose value equals
+   * the key.
    */
   private final class Files implements ImportedFiles, SimCluster.Upper {
     private final Map<ByteString, String> keys = new HashMap<>();
@@ -163,7 +163,7 @@ class IngestTest {
     }
   }
 
-  /** The leader lost the file after checking for it. */
+  /** Simulates a leader that loses the file between checking for it and applying the command. */
   @Test
   void leaderWithoutTheFileTransfersLeadership() {
     try (SimCluster cluster = cluster(3)) {

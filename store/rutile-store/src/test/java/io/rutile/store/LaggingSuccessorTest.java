@@ -14,7 +14,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Leader transfers while the third store is only a few entries behind, but needs a snapshot. */
+/**
+ * Tests leader transfers while the third store is only a few entries behind but needs a snapshot.
+ */
 class LaggingSuccessorTest {
   private SimCluster cluster;
   private SimClient client;

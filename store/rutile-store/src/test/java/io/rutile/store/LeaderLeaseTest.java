@@ -30,7 +30,7 @@ class LeaderLeaseTest {
   }
 
   /**
-   * The voters are paused while a tick falls due and a message from the leader arrives. That tick
+   * The voters are paused while a tick becomes due and a message from the leader arrives. That tick
    * is almost a full period late and counts immediately, but the other nine ticks must still take
    * their full time.
    */

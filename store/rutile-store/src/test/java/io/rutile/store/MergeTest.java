@@ -43,7 +43,7 @@ class MergeTest {
     return new SimCluster(seed, 3, config, directory);
   }
 
-  /** A configuration in which lagging followers soon need a snapshot. */
+  /** Returns a configuration in which lagging followers soon need a snapshot. */
   static RaftstoreConfig shortLog() {
     return RaftstoreConfig.defaults()
         .with("raftstore.raft-log-gc-threshold", 5)
@@ -170,7 +170,7 @@ class MergeTest {
     return cluster.indexOf(where(cluster, key).getLeader().getStoreId());
   }
 
-  /** A store that leads neither of the two regions. */
+  /** Returns a store that leads neither of the two regions. */
   private static int bystander(SimCluster cluster) {
     for (int store = 0; store < cluster.size(); store++) {
       if (store != leaderOf(cluster, "a") && store != leaderOf(cluster, "z")) {
@@ -312,7 +312,7 @@ class MergeTest {
     }
   }
 
-  /** Otherwise the lagging peer would reject a merge that the other peers apply. */
+  /** If the merge proceeded, the lagging peer would reject it while the other peers applied it. */
   @Test
   void aRegionIsNotMergedWhileOnePeerIsBehindTheSnapshotOfAnother() {
     try (SimCluster cluster = new SimCluster(69, 5, shortLog(), directory)) {

@@ -50,7 +50,9 @@ class NewPeerTest {
     }
   }
 
-  /** Otherwise PD would promote the learner, and the new region would have no quorum. */
+  /**
+   * If the learner were not pending, PD would promote it, and the new region would have no quorum.
+   */
   @Test
   void aLearnerIsPendingInTheFirstHeartbeatOfASplitRegion() {
     try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Offline recovery: a majority is lost for good, and the survivor is repaired while stopped. */
+/**
+ * Tests offline recovery: a majority is permanently lost, and the survivor is repaired while
+ * stopped.
+ */
 class OfflineRecoveryTest {
   private static final long SECOND = SimClient.SECOND;
   @TempDir Path directory;

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks which snapshots wait when the leader's store is busy with paced moves. */
+/**
+ * Checks which snapshots are delayed when the leader's store is busy with rate-limited replica
+ * moves.
+ */
 class PacedMovesTest {
   private static final long BUDGET = 8 << 20;
 

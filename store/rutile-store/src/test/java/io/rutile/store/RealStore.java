@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** One store with its real threads, for tests that bring an engine and a log of their own. */
+/** Runs one store with real threads, for tests that supply their own engine and Raft log. */
 final class RealStore {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(40);
 
@@ -71,7 +71,7 @@ final class RealStore {
             Optional::empty));
   }
 
-  /** Waits for a condition that the store's threads establish. */
+  /** Waits until the condition holds, and fails on timeout. */
   static void await(String what, BooleanSupplier condition) {
     long end = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
@@ -82,7 +82,7 @@ final class RealStore {
     }
   }
 
-  /** The context of the only region, once it has a leader. */
+  /** Waits until the only region has a leader, and returns its request context. */
   static RegionContext context(SimPd pd) {
     await("a leader", () -> pd.locate(SimClient.bytes("a")) != null);
     RegionHeartbeatRequest where = pd.locate(SimClient.bytes("a"));

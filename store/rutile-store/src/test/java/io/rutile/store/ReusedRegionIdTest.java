@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** PD was restored from an old copy, and allocates a region ID for the second time. */
+/** Tests what happens when a PD restored from an old backup allocates a region ID twice. */
 class ReusedRegionIdTest {
   @TempDir Path directory;
 

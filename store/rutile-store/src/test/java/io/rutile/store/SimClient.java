@@ -53,7 +53,7 @@ final class SimClient {
         .toCompletableFuture();
   }
 
-  /** Puts and retries until it is acknowledged. */
+  /** Puts the key, retrying until the write is acknowledged. */
   void put(String key, String value) {
     long end = cluster.clock().monotonicNanos() + 120 * SECOND;
     while (cluster.clock().monotonicNanos() < end) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Regions keep changing while one follower's disk holds up a split or a merge. */
+/** Regions keep changing while one follower's slow disk delays a split or a merge. */
 class SlowSplitTest {
   private static final int SLOW = 2;
 
@@ -202,8 +202,8 @@ class SlowSplitTest {
     split(cluster, "a", "f");
     split(cluster, "h", "p");
     client.put("a", "new");
-    // The first target peer is stopped to make room for a snapshot. The second target rejects that
-    // snapshot, and the first is then revived.
+    // The first target's peer is stopped so that a snapshot can replace it. The second target
+    // rejects that snapshot, and the first target's peer is then recreated.
     assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
     assertThat(cluster.runUntil(() -> cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
     ReplicationTest.isolate(cluster, SLOW);
@@ -227,7 +227,7 @@ class SlowSplitTest {
     cluster.latency(SLOW).stall("apply");
     merge(cluster, "h", "a");
     cluster.runNanos(3 * SECOND);
-    cluster.crash(SLOW); // the store forgets that the merge is committed
+    cluster.crash(SLOW); // the store loses the merge's commit index
     merge(cluster, "a", "z");
     for (int i = 0; i < 60; i++) {
       client.put("h", "v" + i);

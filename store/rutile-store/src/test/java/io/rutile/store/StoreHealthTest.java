@@ -60,7 +60,10 @@ class StoreHealthTest {
     return cluster.store(store).region(regionId).orElseThrow();
   }
 
-  /** The store that leads, even if PD does not know yet; -1 for none. */
+  /**
+   * Returns the index of the leader's store, even if PD does not know it yet, or -1 if there is no
+   * leader.
+   */
   private int leaderNow() {
     return IntStream.range(0, cluster.size())
         .filter(store -> cluster.isUp(store) && status(store).isLeader())

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Unsafe recovery after a majority is lost for good. The test sends the plans that PD would. */
+/**
+ * Tests unsafe recovery after a majority is permanently lost. The test sends the plans that PD
+ * would send.
+ */
 class UnsafeRecoveryTest {
   private static final long SECOND = SimClient.SECOND;
   @TempDir Path directory;

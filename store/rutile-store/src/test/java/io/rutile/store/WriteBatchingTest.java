@@ -76,7 +76,7 @@ class WriteBatchingTest {
     split.join();
   }
 
-  /** The sum of the last log indexes of all regions. */
+  /** Returns the sum of the last log indexes of all regions. */
   private static long entries(SimCluster cluster, int store, int regions) {
     long sum = 0;
     for (int i = 0; i < regions; i++) {

@@ -59,7 +59,7 @@ class RealServersTest {
         });
   }
 
-  /** A test that pauses its store and then hangs. */
+  /** A child JVM that pauses its store and then hangs. */
   static final class Victim {
     public static void main(String[] arguments) throws IOException {
       TestStore store = start(Map.of()).stores().get(0);

@@ -15,9 +15,7 @@ import io.rutile.raft.log.UnavailableException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * In-memory Raft storage that stands for the disk: a Ready is durable only after {@link #write}.
- */
+/** In-memory Raft storage that simulates a disk: a Ready is durable only after {@link #write}. */
 public final class MemoryStorage implements RaftStorage {
   private final List<Entry> entries = new ArrayList<>();
   private HardState hardState = HardState.getDefaultInstance();

@@ -12,7 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A node with its storage, and its pending writes and applies. */
+/** A Raft node in a script, with its storage, pending writes and unapplied entries. */
 final class ScriptNode {
   private static final long TICK = 10;
   private static final int ELECTION_TICKS = 10;
@@ -61,7 +61,7 @@ final class ScriptNode {
     return new RaftNode(config.applied(storage.applied()).build(), storage);
   }
 
-  /** Loses everything that is not durable, and starts again. */
+  /** Discards all state that is not durable, and restarts the node. */
   void restart() {
     writing.clear();
     toApply.clear();
@@ -87,7 +87,10 @@ final class ScriptNode {
     return released;
   }
 
-  /** A Ready without anything to write is durable as soon as all earlier ones are. */
+  /**
+   * Persists the leading Readys that have nothing to write, and returns their messages. Such a
+   * Ready is durable as soon as all earlier ones are.
+   */
   List<Message> releaseWithoutWrites() {
     List<Message> released = new ArrayList<>();
     while (!writing.isEmpty() && !writing.getFirst().hasWrites()) {

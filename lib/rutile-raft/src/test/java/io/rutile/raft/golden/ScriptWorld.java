@@ -34,7 +34,7 @@ final class ScriptWorld {
   private final List<String> trace = new ArrayList<>();
   private boolean quiet;
 
-  /** Runs one line and returns what happened. */
+  /** Runs one script line and returns its trace. */
   List<String> run(String line) {
     trace.clear();
     String[] words = line.strip().split("\\s+");
@@ -269,7 +269,7 @@ final class ScriptWorld {
     return taken;
   }
 
-  /** {@code drop TO [FROM]}: 0 stands for every node. */
+  /** Runs {@code drop TO [FROM]}, where node 0 matches every node. */
   private void drop(List<String> args) {
     for (Message message : take(number(args, 0), args.size() > 1 ? number(args, 1) : 0)) {
       trace.add("lost " + Trace.describe(message));

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Text forms for traces. Terms and indexes are written term/index. */
+/** Formats Raft state and messages for traces. Log positions are written as term/index. */
 final class Trace {
   private Trace() {}
 

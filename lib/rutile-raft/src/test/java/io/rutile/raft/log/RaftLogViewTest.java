@@ -109,7 +109,7 @@ class RaftLogViewTest {
     assertThat(log.persisted()).isZero();
   }
 
-  /** Random appends, truncations, slow writes and restarts against a plain list. */
+  /** Compares the log with a plain list under random appends, truncations and delayed writes. */
   @Test
   void agreesWithAPlainListUnderRandomUse() {
     long seed = System.nanoTime();

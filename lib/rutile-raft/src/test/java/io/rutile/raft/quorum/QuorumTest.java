@@ -149,7 +149,7 @@ class QuorumTest {
     return sorted.get(sorted.size() - (sorted.size() / 2 + 1));
   }
 
-  /** Tries every way in which the missing votes may turn out. */
+  /** Computes the result by enumerating all outcomes of the missing votes. */
   private static VoteResult slowVote(JointQuorum joint, Map<Long, Vote> votes) {
     List<Long> missing = new ArrayList<>();
     for (long id = 1; id <= 8; id++) {

@@ -1,8 +1,7 @@
 package io.rutile.store.agent;
 
 /**
- * Tells a simulator how long a store's agents can be skipped: until a command arrives or a timer is
- * due.
+ * Tracks how long a simulator can skip a store's agents: until a command arrives or a timer is due.
  */
 public final class IdleAgents {
   private long untilNanos = Long.MIN_VALUE;

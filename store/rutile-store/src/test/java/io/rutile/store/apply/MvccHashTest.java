@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
 
-/** The order in which TiKV feeds a region's records into its hash. */
+/** Checks that a region's records are hashed in the same order as in TiKV. */
 class MvccHashTest {
   private static final Region REGION = Region.newBuilder().setId(1).build();
   private static final long SAFE = TimeStamp.compose(1_700_000_120_000L, 0);
@@ -95,7 +95,7 @@ class MvccHashTest {
     assertThat(RawHash.isSelectedBy(ByteString.EMPTY)).isFalse();
   }
 
-  /** TiKV exits if it is asked for a method other than the configured one. */
+  /** TiKV exits if it is asked for a hash method other than the configured one. */
   @Test
   void theContextMatchesTikvsConfiguredMethod() {
     assertThat(HashMethod.context(SAFE, true, "mvcc").byteAt(0)).isEqualTo((byte) 1);

@@ -236,7 +236,7 @@ class TikvLogTest {
     return Entry.newBuilder().setIndex(index).setTerm(6).setData(command.toByteString()).build();
   }
 
-  /** A write of one key, valid for the epoch in the table's snapshot. */
+  /** Returns a write of one key that is valid for the epoch in the table's snapshot. */
   private static RaftCmdRequest.Builder write() {
     RaftCmdRequest.Builder command = RaftCmdRequest.newBuilder();
     command.getHeaderBuilder().getRegionEpochBuilder().setConfVer(2).setVersion(3);

@@ -266,7 +266,10 @@ class StoreLoopTest {
     return new LogCommand.Append(loop, new EncodedAppends(List.of(), log.newBatch(), bytes, 0), 0);
   }
 
-  /** The appends that the loop has sent to the log writer, as the writer would report them. */
+  /**
+   * Takes the next append that the loop sent to the log writer, and returns the writer's completion
+   * for it.
+   */
   private StoreCommand written() {
     if (logWriter.poll() instanceof LogCommand.Append append) {
       return new StoreCommand.Persisted(append.encoded().appends());

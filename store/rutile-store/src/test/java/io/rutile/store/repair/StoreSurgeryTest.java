@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Offline repairs of store 1, on hand-written records. */
+/** Tests offline repairs of store 1, using records written directly to the engine and log. */
 class StoreSurgeryTest {
   private static final long HERE = 1;
   private static final long LOST = 2;

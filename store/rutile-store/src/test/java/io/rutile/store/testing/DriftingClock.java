@@ -9,7 +9,7 @@ final class DriftingClock implements Clock {
   private long offsetMillis;
 
   /**
-   * @param pace 1 for an exact clock, more for a fast one
+   * @param pace the clock's speed relative to true time: 1 is exact, and higher is faster
    */
   DriftingClock(SimClock truth, double pace) {
     this.truth = truth;
@@ -30,7 +30,7 @@ final class DriftingClock implements Clock {
     return (long) (truth.monotonicNanos() * pace);
   }
 
-  /** The earliest true time at which this clock shows at least {@code nanos}. */
+  /** Returns the earliest true time at which this clock shows at least {@code nanos}. */
   long toTrueNanos(long nanos) {
     if (nanos == Long.MAX_VALUE || pace == 1) {
       return nanos;

@@ -24,12 +24,12 @@ final class ReportedRegions {
     return byId.get(regionId);
   }
 
-  /** All heartbeats, ordered by region ID. */
+  /** Returns all heartbeats, ordered by region ID. */
   synchronized List<RegionHeartbeatRequest> all() {
     return new ArrayList<>(byId.values());
   }
 
-  /** The region that holds {@code key}. */
+  /** Returns the heartbeat of the region that contains {@code key}, or null. */
   synchronized @Nullable RegionHeartbeatRequest locate(byte[] key) {
     Map.Entry<byte[], RegionHeartbeatRequest> before = byStartKey.floorEntry(key);
     if (before == null) {
@@ -63,7 +63,7 @@ final class ReportedRegions {
     byStartKey.put(region.getStartKey().toByteArray(), report);
   }
 
-  /** The known regions whose ranges overlap that of {@code region}. */
+  /** Returns the heartbeats of the regions that overlap {@code region}. */
   private List<RegionHeartbeatRequest> overlapping(Region region) {
     byte[] start = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();

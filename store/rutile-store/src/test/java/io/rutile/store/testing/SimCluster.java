@@ -80,7 +80,7 @@ public final class SimCluster implements AutoCloseable {
       return log;
     }
 
-    /** The store has opened. */
+    /** Called after the store has opened. */
     default void onOpened(Store store, KvEngine engine) {}
 
     /** Runs due work, and returns whether there was any. */
@@ -88,7 +88,7 @@ public final class SimCluster implements AutoCloseable {
       return false;
     }
 
-    /** When work is next due, by the store's clock. */
+    /** Returns when work is next due, on the store's clock. */
     default long nextTurnNanos() {
       return Long.MAX_VALUE;
     }
@@ -122,7 +122,7 @@ public final class SimCluster implements AutoCloseable {
       this.config = config;
     }
 
-    /** Continues with the data that the last process left, and with empty indexes. */
+    /** Reopens the engine on the data that the previous process left, with empty indexes. */
     void reopen(MemoryKvEngine survivor) {
       data = survivor;
       engine = IndexedEngine.over(survivor, IndexOptions.SMALL);
@@ -159,7 +159,7 @@ public final class SimCluster implements AutoCloseable {
       });
     }
 
-    /** When this store next has work, in true time. */
+    /** Returns when this store next has work, in true time. */
     long nextTurnNanos() {
       StoreAssembly assembly = running;
       if (assembly == null || paused) {
@@ -211,7 +211,7 @@ public final class SimCluster implements AutoCloseable {
     }
   }
 
-  /** The scripted PD. Throws if the cluster runs another implementation. */
+  /** Returns the scripted PD. Throws if the cluster runs another implementation. */
   public SimPd pd() {
     if (driver instanceof SimPd scripted) {
       return scripted;
@@ -243,7 +243,10 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).running != null;
   }
 
-  /** How often the store has been started. A change means that it has lost its in-memory state. */
+  /**
+   * Returns how many times the store has been started. A change means that it has lost its
+   * in-memory state.
+   */
   public int starts(int index) {
     return nodes.get(index).starts;
   }
@@ -319,7 +322,7 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).storeId;
   }
 
-  /** Index of the store with that id. */
+  /** Returns the index of the store with this ID. */
   public int indexOf(long storeId) {
     for (int i = 0; i < nodes.size(); i++) {
       if (nodes.get(i).storeId == storeId || nodes.get(i).formerIds.contains(storeId)) {
@@ -392,7 +395,7 @@ public final class SimCluster implements AutoCloseable {
     upper.onOpened(assembly.store(), node.engine);
   }
 
-  /** Stops a store as a power cut does: what was not synced may be lost. */
+  /** Simulates a power failure: the store stops, and unsynced writes may be lost. */
   public void crash(int index) {
     crash(index, random, random);
   }
@@ -471,8 +474,8 @@ public final class SimCluster implements AutoCloseable {
   }
 
   /**
-   * From now on, runs a store only for a command or a timer, as its threads would. All stores must
-   * be up.
+   * From now on, runs a store only when it has a command or a due timer, as its real threads would.
+   * All stores must be up.
    */
   public void skipIdleStores() {
     nodes.forEach(node -> node.watchMail(node.running.agents()));
@@ -503,7 +506,10 @@ public final class SimCluster implements AutoCloseable {
     }
   }
 
-  /** Runs until the condition holds; false when it does not within the given virtual time. */
+  /**
+   * Runs until the condition holds. Returns false if it does not hold within {@code maxNanos} of
+   * virtual time.
+   */
   public boolean runUntil(BooleanSupplier condition, long maxNanos) {
     long end = clock.monotonicNanos() + maxNanos;
     while (!condition.getAsBoolean()) {

@@ -2,7 +2,7 @@ package io.rutile.store.testing;
 
 import io.rutile.store.disk.DiskSpace;
 
-/** The disk space of a simulated store: ample unless a test says otherwise. */
+/** The disk space of a simulated store. The disk is half empty unless a test changes it. */
 public final class SimDisk implements DiskSpace {
   private static final long CAPACITY = 1L << 40;
 

@@ -4,7 +4,7 @@ import io.rutile.store.pd.PdGateway;
 
 /** The PD of a simulated cluster, driven by {@link SimCluster}. */
 public interface SimDriver {
-  /** A new gateway, for one run of one store. */
+  /** Creates a gateway for one run of one store. */
   PdGateway gateway();
 
   /** Runs due work, and returns whether there was any. */
@@ -12,7 +12,7 @@ public interface SimDriver {
     return false;
   }
 
-  /** When work is next due, in true time. */
+  /** Returns when work is next due, in true time. */
   default long nextTurnNanos() {
     return Long.MAX_VALUE;
   }

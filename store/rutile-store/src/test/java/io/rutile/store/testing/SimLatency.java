@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slow and hung disks for one run of a simulated store. Nothing may block the simulation's thread,
- * so an agent that would wait for its disk is skipped instead, with an operation in flight.
+ * Simulates slow and hung disks for one run of a store. The simulation's thread must never block,
+ * so an agent that would wait for its disk is skipped until its I/O completes.
  */
 public final class SimLatency {
   /** The latency of a disk that hangs. */
@@ -39,24 +39,27 @@ public final class SimLatency {
     this.loopsWriteLog = loopsWriteLog;
   }
 
-  /** Also applies to operations in flight. */
+  /** Sets the latency of one kind of I/O, including operations already in flight. */
   public void set(Io io, long nanos) {
     latencies.put(io, nanos);
   }
 
-  /** From now on, the page cache serves reads of the log, however slow its disk is. */
+  /** Makes later Raft log reads hit the page cache, so that disk latency does not affect them. */
   public void cacheLogReads() {
     logReadsCached = true;
   }
 
-  /** Both disks hang, as in a frozen file system. */
+  /** Makes both disks hang, as in a frozen file system. */
   public void freeze() {
     for (Io io : Io.values()) {
       set(io, HUNG);
     }
   }
 
-  /** The entries queued for the store loops and apply workers that wait for a disk, in bytes. */
+  /**
+   * Returns the bytes of entries queued for the store loops and apply workers that are waiting for
+   * a disk.
+   */
   public long queuedBytes() {
     return waiting.keySet().stream().mapToLong(agent -> agent.mailbox().bytes()).sum();
   }
@@ -118,7 +121,7 @@ public final class SimLatency {
     return !waiting.containsKey(agent) && !isStalled(agent);
   }
 
-  /** When the next operation ends, by the store's clock. */
+  /** Returns when the next I/O completes, on the store's clock. */
   long nextEndNanos() {
     long next = Long.MAX_VALUE;
     for (Waiting operation : waiting.values()) {

@@ -55,7 +55,7 @@ public final class SimNetwork {
     this.random = random;
   }
 
-  /** Raft messages and snapshots that have been sent so far. */
+  /** Returns the number of Raft messages and snapshots sent so far. */
   public long sentCount() {
     return sent - heartbeats;
   }
@@ -124,7 +124,7 @@ public final class SimNetwork {
     snapshotNanosMax = 0;
   }
 
-  /** A hash of all deliveries so far and their times; equal for identical runs. */
+  /** Returns a hash of all deliveries so far and their times. Identical runs have equal hashes. */
   public long traceHash() {
     return traceHash;
   }
@@ -134,7 +134,7 @@ public final class SimNetwork {
     return next == null ? Long.MAX_VALUE : next.arrivesNanos();
   }
 
-  /** Delivers what has arrived by now; returns whether anything had. */
+  /** Delivers all messages that are due, and returns whether any were delivered. */
   boolean deliver() {
     boolean delivered = false;
     Flight next = flights.peek();
@@ -168,7 +168,7 @@ public final class SimNetwork {
     flights.add(new Flight(clock.monotonicNanos() + delay, sent++, from, to, delivery, loss));
   }
 
-  /** The transport of one store. */
+  /** Creates the transport of one store. */
   RaftTransport transport(SimCluster cluster) {
     return new Transport(cluster);
   }
@@ -200,7 +200,7 @@ public final class SimNetwork {
       }
     }
 
-    /** Returns the number of copies sent. */
+    /** Sends a message that may be dropped or duplicated, and returns the number of copies sent. */
     private int flyUnreliably(long from, long to, Runnable delivery) {
       if (cut.contains(new Link(from, to)) || random.nextDouble() < dropRate) {
         return 0;

@@ -71,18 +71,17 @@ public final class SimPd implements SimDriver {
     return nextId++;
   }
 
-  /** Allocates IDs from here on, as a PD that was restored from an old copy does. */
+  /** Restarts ID allocation at {@code next}, like a PD that was restored from an old backup. */
   public synchronized void rewindIds(long next) {
     nextId = next;
   }
 
-  /** A timestamp above all earlier ones. */
+  /** Returns a timestamp greater than all earlier ones. */
   public synchronized long timestamp() {
     lastTs = Math.max(lastTs + 1, TimeStamp.compose(clock.wallMillis(), 0));
     return lastTs;
   }
 
-  /** Sets a store's state. */
   public synchronized void setState(long storeId, StoreState state) {
     stores.computeIfPresent(storeId, (id, store) -> store.toBuilder().setState(state).build());
   }
@@ -115,17 +114,17 @@ public final class SimPd implements SimDriver {
     missedRegionId = regionId;
   }
 
-  /** The newest report of the region's leader. */
+  /** Returns the region's latest heartbeat, or null. */
   public @Nullable RegionHeartbeatRequest report(long regionId) {
     return reports.get(regionId);
   }
 
-  /** All regions as their leaders reported them, by id. */
+  /** Returns the latest heartbeat of every region, ordered by region ID. */
   public List<RegionHeartbeatRequest> reports() {
     return reports.all();
   }
 
-  /** The region that holds {@code key}, with its leader, as last reported. */
+  /** Returns the latest heartbeat of the region that contains {@code key}, or null. */
   public @Nullable RegionHeartbeatRequest locate(byte[] key) {
     return reports.locate(key);
   }
@@ -146,8 +145,8 @@ public final class SimPd implements SimDriver {
   }
 
   /**
-   * Sets whether to answer like a PD that supports remnants and releases none, or like an older
-   * one.
+   * If {@code keep} is set, acts as a PD that supports remnants and releases none; otherwise, as an
+   * older PD without that support.
    */
   public void keepRemnants(boolean keep) {
     keepsRemnants = keep;

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class TikvBehavior {
   private static final List<String> CFS = List.of("default", "lock", "write");
 
-  /** Identifies a peer of a region. */
   private record PeerKey(long regionId, long peerId) {}
 
   private final Set<Long> stores = new HashSet<>();
@@ -92,7 +91,10 @@ final class TikvBehavior {
     return order.toBuilder().setMessage(order.getMessage().toBuilder().clearIndex()).build();
   }
 
-  /** Whether a snapshot would pass between these stores. */
+  /**
+   * Whether the sender would send this snapshot and the receiver would accept it, if either is
+   * TiKV.
+   */
   boolean admits(RaftMessage head) {
     PeerKey receiver = new PeerKey(head.getRegionId(), head.getToPeer().getId());
     boolean mayLeave = !has(head.getFromPeer().getStoreId()) || prechecked.remove(receiver);

@@ -57,7 +57,7 @@ public final class Recording {
         .orElseThrow();
   }
 
-  /** The region's log after {@code index}, each entry once. */
+  /** Returns the region's log entries after {@code index}, without duplicates. */
   public List<Entry> entriesAfter(long regionId, long index) {
     TreeMap<Long, Entry> log = new TreeMap<>();
     for (RaftMessage message : messages) {

@@ -117,7 +117,7 @@ class GrpcRaftTransportTest {
         .toArray();
   }
 
-  /** Every hundredth message is too large for a direct frame. */
+  /** Builds a message. Every hundredth one is too large for a direct frame. */
   private static RaftMessage message(long region, int index) {
     ByteString padding = ByteString.copyFrom(new byte[index % 100 == 0 ? 20_000 : 100]);
     return RaftMessage.newBuilder()

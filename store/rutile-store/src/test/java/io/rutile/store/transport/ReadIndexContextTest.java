@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ReadIndexContextTest {
   private static final String UUID = "f47ac10b58cc4372a5670e02b2c3d479";
 
-  /** A request from TiKV: start_ts 300, the range from "a" to "b". */
+  /** A request from TiKV with start_ts 300 and the range from "a" to "b". */
   private static final String TIKV_REQUEST =
       UUID + "72" + "0b" + "08ac02" + "1206" + "0a0161120162";
 

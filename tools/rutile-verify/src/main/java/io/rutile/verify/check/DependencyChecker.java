@@ -33,7 +33,7 @@ public final class DependencyChecker {
    */
   public record Node(long timestamp, List<Read> reads, Set<String> writes) {}
 
-  /** Why one transaction must precede another. */
+  /** The reason why one transaction must precede another. */
   public enum Dependency {
     WRITE_WRITE,
     WRITE_READ,
@@ -58,7 +58,7 @@ public final class DependencyChecker {
   private final List<Node> nodes;
   private final List<List<Edge>> outgoing = new ArrayList<>();
 
-  /** The writers of each key, by commit ts. */
+  /** The writers of each key, keyed by commit ts. */
   private final Map<String, TreeMap<Long, Integer>> versions = new HashMap<>();
 
   private DependencyChecker(Collection<Node> history) {

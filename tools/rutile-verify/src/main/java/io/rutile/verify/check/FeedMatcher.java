@@ -37,7 +37,7 @@ public final class FeedMatcher {
   private long resolvedTs;
 
   /**
-   * @param checkpointTs the subscription asked for changes above this timestamp
+   * @param checkpointTs the timestamp after which the subscription requested changes
    * @param committed receives each change with its commit ts, value and old value
    */
   public FeedMatcher(long checkpointTs, Consumer<Row> committed, Consumer<String> violations) {
@@ -116,12 +116,12 @@ public final class FeedMatcher {
     }
   }
 
-  /** Every change up to this timestamp has been delivered. */
+  /** Returns the timestamp up to which all changes have been delivered. */
   public long resolvedTs() {
     return Math.max(checkpointTs, resolvedTs);
   }
 
-  /** The prewrites that still wait for a COMMIT or ROLLBACK. */
+  /** Describes the prewrites that are still waiting for a COMMIT or ROLLBACK. */
   public List<String> unmatched() {
     return prewrites.values().stream().map(FeedMatcher::describe).toList();
   }

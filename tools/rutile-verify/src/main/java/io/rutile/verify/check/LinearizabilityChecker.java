@@ -36,7 +36,7 @@ public final class LinearizabilityChecker<S, I, O> {
   /**
    * The result of a check.
    *
-   * @param steps calls tried, over all partitions
+   * @param steps the number of calls tried, over all partitions
    * @param culprit the partition that is not linearizable or is undecided; empty otherwise
    */
   public record Result<I, O>(Verdict verdict, long steps, List<Operation<I, O>> culprit) {}
@@ -49,7 +49,7 @@ public final class LinearizabilityChecker<S, I, O> {
   private final long maxSteps;
 
   /**
-   * @param maxSteps the budget for each partition of the history
+   * @param maxSteps the step budget for each partition of the history
    */
   public LinearizabilityChecker(SequentialModel<S, I, O> model, long maxSteps) {
     this.model = model;

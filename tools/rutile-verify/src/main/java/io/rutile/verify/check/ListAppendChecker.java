@@ -22,7 +22,7 @@ public final class ListAppendChecker {
   /**
    * One transaction.
    *
-   * @param element what it appended to each of {@code appended}
+   * @param element the element that it appended to each list in {@code appended}
    * @param reads the lists that it read before appending
    */
   public record Attempt(
@@ -30,7 +30,7 @@ public final class ListAppendChecker {
 
   private ListAppendChecker() {}
 
-  /** The anomalies; none for a correct history. */
+  /** Returns the anomalies in the history, or an empty list if it is correct. */
   public static List<String> check(List<Attempt> history, Map<String, List<String>> finalLists) {
     List<String> anomalies = new ArrayList<>();
     Map<String, Integer> appends = new HashMap<>();

@@ -27,7 +27,7 @@ public final class TimestampReplayChecker {
 
   private TimestampReplayChecker() {}
 
-  /** Returns all violations; none for a correct history. */
+  /** Returns all violations, or an empty list if the history is correct. */
   public static List<Violation> check(List<Transaction> history) {
     List<Violation> violations = new ArrayList<>();
     Map<String, TreeMap<Long, Transaction>> versions = index(history, violations);

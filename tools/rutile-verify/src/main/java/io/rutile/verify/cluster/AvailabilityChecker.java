@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * Checks availability by writing across the key space during faults. A region must serve again if a
  * majority of its voters is healthy. It must also serve again if it has served since the last store
- * went down, because then only a membership change can have cost it its quorum.
+ * went down, because it can then have lost its quorum only through a conf change.
  */
 final class AvailabilityChecker {
   static final long OUTAGE_NANOS_MAX = 60 * SimWorld.SECOND;
@@ -110,7 +110,10 @@ final class AvailabilityChecker {
     return Objects.requireNonNull(regions.get(key));
   }
 
-  /** Whether these stores hold a majority of both halves of a joint configuration. */
+  /**
+   * Whether the matching stores hold a majority of the voters, in both halves of a joint
+   * configuration.
+   */
   boolean hasQuorum(Region region, IntPredicate stores) {
     return Stream.of(PeerRole.IncomingVoter, PeerRole.DemotingVoter)
         .allMatch(half -> {

@@ -150,7 +150,7 @@ final class BackupOperator {
   }
 
   /**
-   * Backs up all transactional keys, unless the backup is refused or faults outlast the retries.
+   * Backs up all transactional keys, unless the backup is rejected or faults outlast the retries.
    */
   void backUp(boolean incremental) {
     if (!source.layout.hasTransactions() || (incremental && !source.coverage.hasStreams())) {
@@ -198,8 +198,8 @@ final class BackupOperator {
   }
 
   /**
-   * Backs up one table; empty if faults outlast the retries. The caller must have exclusive use of
-   * the table.
+   * Backs up one table. Returns empty if faults outlast the retries. The caller must have exclusive
+   * use of the table.
    */
   Optional<Taken> backUp(Table table) {
     long backupTs = world.timestamp();
@@ -210,7 +210,7 @@ final class BackupOperator {
     return taken;
   }
 
-  /** Requests backups that must be refused. The cluster must be healthy. */
+  /** Requests backups that must be rejected. The cluster must be healthy. */
   void checkRefusals() {
     rawBackups.forEach((table, base) -> {
       requireRefusal(
@@ -243,7 +243,7 @@ final class BackupOperator {
     return new BackupSpec(location, span, raw, at, base.map(Taken::location), files);
   }
 
-  /** Takes a backup; empty if faults outlast the retries. */
+  /** Takes a backup. Returns empty if faults outlast the retries. */
   private Optional<Taken> take(BackupSpec spec) {
     long seed = random.nextLong();
     long deadline = world.now() + BACKUP_NANOS;
@@ -348,7 +348,7 @@ final class BackupOperator {
     return storedCheckpoint.getAsLong();
   }
 
-  /** The log does not serve backups from before this timestamp. */
+  /** Returns the log's truncation point. Earlier backups cannot be restored with the log. */
   long truncatedTs() {
     return truncatedTs;
   }

@@ -73,7 +73,7 @@ final class BankClients implements SimGarbage.Clients {
     return history;
   }
 
-  /** Descriptions of the wrong sums. */
+  /** Returns a description of each sum that did not match the total balance. */
   List<String> wrong() {
     return wrong;
   }

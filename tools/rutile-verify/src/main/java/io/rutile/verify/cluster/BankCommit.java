@@ -29,7 +29,7 @@ final class BankCommit {
   /**
    * The transaction to commit.
    *
-   * @param writes values by key, empty for a deletion; the first key is the primary
+   * @param writes the values by key, empty for a deletion; the first key is the primary
    * @param untilNanos the client's deadline
    * @param mortal whether the client may pause and crash
    */
@@ -87,7 +87,7 @@ final class BankCommit {
   }
 
   /**
-   * @param amend changes each prewrite before it is sent
+   * @param amend modifies each prewrite request before it is sent
    */
   BankCommit(
       World world,
@@ -113,7 +113,7 @@ final class BankCommit {
         random.nextInt(LIMITED_ONE_IN) == 0 ? floorTs + 1 + random.nextInt(LIMIT_MAX) : 0;
   }
 
-  /** After a failure: whether the transaction may be committed, now or later. */
+  /** Whether the transaction may be committed, now or later, although the commit failed. */
   boolean maybeCommitted() {
     return maybeCommitted;
   }
@@ -161,7 +161,7 @@ final class BankCommit {
     }
   }
 
-  /** The prewrite order. The primary comes first unless the commit is async. */
+  /** Returns the keys in prewrite order. The primary comes first unless the commit is async. */
   private List<String> order() {
     List<String> keys = new ArrayList<>(writes.keySet());
     if (kind == Kind.ASYNC && random.nextBoolean()) {

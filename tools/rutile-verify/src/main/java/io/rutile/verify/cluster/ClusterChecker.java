@@ -16,7 +16,7 @@ import java.util.List;
 
 /** Checks the invariants of regions, both after every step and at the end of a run. */
 final class ClusterChecker {
-  /** Far more regions than a correct run creates. */
+  /** Far more regions than a correct run ever creates. */
   private static final int REGIONS_EVER_MAX = 500;
 
   private final SimCluster cluster;
@@ -70,14 +70,16 @@ final class ClusterChecker {
   }
 
   /**
-   * Whether all replicas of each region are equal, ignoring versions that GC may remove. They must
-   * be once all entries are applied.
+   * Whether all replicas of each region are equal, ignoring versions that GC may remove. Replicas
+   * must be equal once all entries are applied.
    */
   boolean replicasEqual() {
     return firstDifference().isEmpty();
   }
 
-  /** Describes the first difference between replicas; empty if there is none. */
+  /**
+   * Describes the first difference between replicas, or returns an empty string if there is none.
+   */
   String firstDifference() {
     for (RegionInfo known : placement.regions()) {
       Region region = known.meta();

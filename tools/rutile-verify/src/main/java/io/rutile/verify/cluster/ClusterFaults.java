@@ -52,7 +52,7 @@ final class ClusterFaults {
   private final Set<Long> seenRegions = new HashSet<>();
 
   /**
-   * @param boundary turns a user key into the region boundary at which to split
+   * @param boundary maps a user key to a split key
    */
   ClusterFaults(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> boundary) {
     this.boundary = boundary;
@@ -145,7 +145,10 @@ final class ClusterFaults {
     }
   }
 
-  /** Changes a region or PD's leader, and stops no store. */
+  /**
+   * Requests a random split, merge, replica move or leader transfer, or makes PD lose its leader.
+   * No store is stopped.
+   */
   void reshape() {
     RegionInfo region = anyRegion();
     if (region == null) {
@@ -244,8 +247,8 @@ final class ClusterFaults {
   }
 
   /**
-   * A store may detect a broken link promptly, or may merely stop receiving the other store's
-   * messages.
+   * Sometimes tells the store, after a delay, that the other store is unreachable. Otherwise the
+   * store merely stops receiving its messages.
    */
   private void mayNotice(int store, long other) {
     if (random.nextInt(3) == 0) {
@@ -350,7 +353,7 @@ final class ClusterFaults {
 
   // Admin operations.
 
-  /** Null while PD knows no region leader. */
+  /** Returns a random region, or null if PD knows no region leader. */
   private @Nullable RegionInfo anyRegion() {
     List<RegionInfo> regions = placement.regions();
     return regions.isEmpty() ? null : regions.get(random.nextInt(regions.size()));
@@ -412,7 +415,10 @@ final class ClusterFaults {
         });
   }
 
-  /** PD demotes a voter before removing it; only an admin operator removes one directly. */
+  /**
+   * Removes a random peer directly, as only an admin operator does. PD's schedulers demote a voter
+   * first.
+   */
   private void removePeer(RegionInfo region) {
     long store = region.peers().get(random.nextInt(region.peers().size())).getStoreId();
     placement.order(new AdminOperators.RemovePeer(region.id(), store));

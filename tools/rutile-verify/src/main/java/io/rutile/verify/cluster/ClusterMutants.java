@@ -26,7 +26,7 @@ public final class ClusterMutants {
 
   private static final ClassDesc WRITE_TYPE = ClassDesc.of("io.rutile.txn.record.WriteType");
 
-  /** The slot of the column family among the parameters of {@code SnapshotBuilder.write}. */
+  /** The local variable slot of the CF parameter of {@code SnapshotBuilder.write}. */
   private static final int CF_SLOT = 4;
 
   private ClusterMutants() {}
@@ -181,7 +181,10 @@ public final class ClusterMutants {
         trimmedRegions());
   }
 
-  /** PD returns fragments of an old region under that region's ID and epoch. */
+  /**
+   * Returns a mutant in which PD returns fragments of an old region under that region's ID and
+   * epoch.
+   */
   static Mutant trimmedRegions() {
     ClassDesc region = ClassDesc.of("io.rutile.pd.core.RegionInfo");
     ClassDesc image = ClassDesc.of("io.rutile.pd.core.RegionImage");

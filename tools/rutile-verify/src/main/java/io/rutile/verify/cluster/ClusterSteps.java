@@ -44,17 +44,17 @@ public final class ClusterSteps {
     cluster = watched;
   }
 
-  /** One trace for each merge that was prepared. */
+  /** Returns one trace for each merge that was prepared. */
   public List<Trace> merges() {
     return regions.merges();
   }
 
-  /** The traces of the busiest keys. */
+  /** Returns the traces of the busiest keys. */
   public List<Trace> keys() {
     return safe.busiest(KEYS);
   }
 
-  /** One incarnation of a store. */
+  /** One run of a store, from its start until it stops. */
   final class Incarnation implements SimUpper.Extension {
     private final int index;
     private final ResolvedTs resolved = new ResolvedTs(SETTINGS);
@@ -138,7 +138,7 @@ public final class ClusterSteps {
     answer.complete(checkLeader(asked.store(), question));
   }
 
-  /** A store's side of the CheckLeader call. */
+  /** Handles a CheckLeader request on a store. */
   static CheckLeaderResponse checkLeader(Store store, CheckLeaderRequest request) {
     CheckLeaderResponse.Builder response = CheckLeaderResponse.newBuilder();
     for (LeaderInfo leader : request.getRegionsList()) {

@@ -6,7 +6,7 @@ public final class ClusterViolation extends RuntimeException {
     super(message);
   }
 
-  /** Throws unless the invariant holds. */
+  /** Throws a violation with the message if the condition is false. */
   static void require(boolean kept, String otherwise) {
     if (!kept) {
       throw new ClusterViolation(otherwise);

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 
 /**
  * Corrupts a file on a store that survives a {@link MajorityLossSim}. The file holds either the
- * store's metadata or rows, of which at most one becomes unreadable.
+ * store's metadata or user data. At most one row becomes unreadable.
  */
 final class CorruptSurvivor {
   private final SimCluster cluster;
@@ -26,7 +26,7 @@ final class CorruptSurvivor {
   private final KeyRange file;
   private final byte[] badKey;
 
-  /** Chooses the file. */
+  /** Randomly chooses the file to corrupt. */
   CorruptSurvivor(SimWorld world, int store, List<String> keys, SplittableRandom random) {
     this.cluster = world.cluster;
     this.probes = world.probes;
@@ -82,9 +82,9 @@ final class CorruptSurvivor {
   }
 
   /**
-   * Recovery may recreate a region from the corrupt copy only if no other survivor has one. That
-   * region could not be replicated, so the file is then made readable. Everything else is left to
-   * the automatic repair.
+   * Checks that recovery used the corrupt copy only if no other survivor had one. A region
+   * recreated from that copy cannot be replicated, so this method then makes the file readable
+   * again. All other corruption is left to the automatic repair.
    */
   void afterRecovery(List<Integer> survivors) {
     boolean alone =

@@ -60,7 +60,10 @@ public final class DataMovementSim {
 
   private static final int SPLITS_MAX = 4;
 
-  /** Faults come in bursts, with lulls in which checkpoints, GC and backups make progress. */
+  /**
+   * Faults come in bursts, separated by quiet periods in which checkpoints, GC and backups make
+   * progress.
+   */
   private static final long BURST_NANOS_MAX = 30 * SimWorld.SECOND;
 
   private static final long LULL_NANOS_MAX = 15 * SimWorld.SECOND;

@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Random choices. */
+/** Picks random elements from lists. */
 final class Draws {
   private Draws() {}
 

@@ -27,7 +27,7 @@ final class EpochRangeChecker {
     }
   }
 
-  /** Checks what PD would answer for the first key of every region and of every hole. */
+  /** Checks PD's lookup results for the first key of every region and of every hole. */
   void check(RegionImage map) {
     checkLookups(map, Bytes.EMPTY);
     for (RegionInfo region : map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY)) {

@@ -43,7 +43,7 @@ final class FeedConsumer {
   private static final int STALLS_ONE_IN = 150;
   private static final int DISCONNECTS_ONE_IN = 300;
 
-  /** Encoded keys whose changes are known up to a timestamp. */
+  /** A range of encoded keys whose changes have been received up to a timestamp. */
   private record Span(byte[] start, byte[] end, long resolvedTs) {}
 
   private record OldValue(Delivery change, Optional<String> value, long receivedTs) {}
@@ -186,7 +186,10 @@ final class FeedConsumer {
     }
   }
 
-  /** Unsafe recovery can bring back a lock whose commit was sent long ago. */
+  /**
+   * Passes a row to the matcher, but treats a commit from before the store loss as a rollback.
+   * Unsafe recovery can bring back a lock whose commit was sent long ago.
+   */
   private void onRow(FeedMatcher matcher, Row row) {
     if (row.getType() != LogType.INITIALIZED && cluster.isForeign(Latin1.text(row.getKey()))) {
       return;
@@ -247,7 +250,7 @@ final class FeedConsumer {
     return streams.values().stream().flatMap(stream -> stream.subscriptions().values().stream());
   }
 
-  /** Every change up to this timestamp has been received. */
+  /** Returns the timestamp up to which all changes have been received. */
   long resolvedTs() {
     return Stream.concat(unsubscribed.stream(), subscriptions().map(Subscription::span))
         .mapToLong(Span::resolvedTs)

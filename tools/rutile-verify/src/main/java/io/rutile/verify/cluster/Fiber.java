@@ -13,19 +13,19 @@ import org.jspecify.annotations.Nullable;
  * runs at a time, and runs are reproducible.
  */
 final class Fiber {
-  /** What a fiber runs. */
+  /** The code that a fiber runs. */
   interface Body {
     void run(Fiber self);
   }
 
-  /** Unwinds an abandoned fiber. An error, so that retry loops do not swallow it. */
+  /** Unwinds an abandoned fiber. It is an {@link Error} so that retry loops do not swallow it. */
   private static final class Abandoned extends Error {
     Abandoned() {
       super("the fiber was abandoned", null, false, false);
     }
   }
 
-  /** Real seconds for which a fiber may be blocked on something that is not simulated. */
+  /** How long a fiber may block on something that is not simulated, in real seconds. */
   private static final int BLOCKED_SECONDS_MAX = 5;
 
   private static final ScopedValue<Fiber> CURRENT = ScopedValue.newInstance();
@@ -65,7 +65,7 @@ final class Fiber {
     }
   }
 
-  // The simulation's side.
+  // Methods called by the simulation.
 
   /** Resumes the fiber if its wait is over, and returns whether it ran. */
   boolean run() {
@@ -111,7 +111,7 @@ final class Fiber {
     return over;
   }
 
-  /** Unwinds the fiber wherever it is. From now on each of its waits fails. */
+  /** Unwinds the fiber from its current wait. All its later waits fail too. */
   void abandon() {
     if (!over) {
       abandoned = true;
@@ -119,9 +119,9 @@ final class Fiber {
     }
   }
 
-  // The fiber's side.
+  // Methods called by the fiber itself.
 
-  /** The fiber of the calling thread. */
+  /** Returns the fiber of the calling thread. */
   static Fiber current() {
     return CURRENT.orElseThrow(
         () -> new IllegalStateException("a blocking call on a thread that must not block"));

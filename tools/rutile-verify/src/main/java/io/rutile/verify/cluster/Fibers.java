@@ -30,7 +30,7 @@ final class Fibers implements Executor, Clock {
     fibers.add(new Fiber(fiberName, time, body));
   }
 
-  /** Runs each fiber that can run, once; returns whether any did. */
+  /** Runs each runnable fiber once, and returns whether any ran. */
   boolean turn() {
     boolean ran = false;
     for (int i = 0; i < fibers.size(); i++) { // a fiber may start others
@@ -40,7 +40,7 @@ final class Fibers implements Executor, Clock {
     return ran;
   }
 
-  /** The earliest deadline of a fiber, by this clock. */
+  /** Returns the earliest deadline of any fiber, on this clock. */
   long nextTurnNanos() {
     long next = Long.MAX_VALUE;
     for (Fiber fiber : fibers) {

@@ -61,8 +61,8 @@ final class KeyWriter {
   }
 
   /**
-   * Checks that the keys that must survive ({@code owed}) are present, and that no deleted key has
-   * reappeared next to its marker.
+   * Checks that all keys in {@code owed} are present, and that no deleted key has reappeared next
+   * to its marker.
    */
   void check(Set<String> owed, Set<String> present) {
     List<String> missing =

@@ -6,7 +6,10 @@ import com.google.protobuf.ByteString;
 import java.util.Collection;
 import java.util.List;
 
-/** Clients keep keys and values in strings with one character per byte, which sort as bytes do. */
+/**
+ * Converts between bytes and Latin-1 strings. Simulated clients keep keys and values in such
+ * strings, which sort in byte order.
+ */
 final class Latin1 {
   private Latin1() {}
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * prefixes, and V1TTL has only raw keys. API V2 has TiDB's keys beside those of two keyspaces.
  */
 record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
-  /** The keyspace that PD knows by name, in API V2. */
+  /** The keyspace that is registered in PD by name, under API V2. */
   static final KeyspaceMeta KEYSPACE = KeyspaceMeta.newBuilder().setId(1).setName("orders").build();
 
   static Layout draw(SplittableRandom random) {
@@ -63,7 +63,7 @@ record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
     return rawTables.stream().flatMap(table -> table.keys().stream()).toList();
   }
 
-  /** Turns random bytes into a region boundary: at a key, or right after it. */
+  /** Derives a split key from random bytes: either a table key or its immediate successor. */
   byte[] boundary(byte[] drawn) {
     SplittableRandom random = new SplittableRandom(Arrays.hashCode(drawn));
     String key = Draws.oneOf(random, Draws.oneOf(random, tables()).keys());

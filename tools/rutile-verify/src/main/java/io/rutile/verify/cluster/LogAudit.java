@@ -40,8 +40,8 @@ final class LogAudit {
    * A claim that the log is complete for a range of encoded keys.
    *
    * @param source where BR or TiDB would read the checkpoint
-   * @param flushes the number of metadata files that were stored when it was published
-   * @param atTs a timestamp from when it was published
+   * @param flushes the number of metadata files stored when the checkpoint was published
+   * @param atTs a timestamp taken when the checkpoint was published
    */
   private record Checkpoint(String source, long ts, KeyRange range, int flushes, long atTs) {}
 
@@ -102,7 +102,7 @@ final class LogAudit {
     checkpoints.add(new Checkpoint(where, ts, range, flushes, source.world.placement.timestamp()));
   }
 
-  /** The largest checkpoint that was ever in the storage; 0 for none. */
+  /** Returns the largest checkpoint ever written to the storage, or 0 if there is none. */
   long storedCheckpoint() {
     return storedCheckpoint;
   }
@@ -171,7 +171,7 @@ final class LogAudit {
     for (Version version : history.commits(startTs, Long.MAX_VALUE)) {
       int needed = flushOf(version);
       byte[] key = KeyCodec.encode(Latin1.bytes(version.key()));
-      // An erased version can no longer be logged. A restore must then be refused.
+      // An erased version can no longer be logged. A restore must then be rejected.
       long erasedTs = history.eraserOf(version).map(Version::fromTs).orElse(Long.MAX_VALUE);
       for (Checkpoint checkpoint : checkpoints) {
         if (checkpoint.ts() >= version.fromTs()
@@ -191,7 +191,8 @@ final class LogAudit {
   }
 
   /**
-   * The first flush after which the log has a version and its value, or {@code Integer.MAX_VALUE}.
+   * Returns the first flush after which the log has the version and its value, or {@code
+   * Integer.MAX_VALUE} if there is none.
    */
   private int flushOf(Version version) {
     Logged record = writes.get(new Entry(version.key(), version.fromTs()));

@@ -116,6 +116,8 @@ public final class MajorityLossSim {
   }
 
   /**
+   * Runs a seed, and returns its probes.
+   *
    * @throws ClusterViolation if an invariant is violated
    */
   public static Probes run(long seed) {
@@ -143,7 +145,10 @@ public final class MajorityLossSim {
     }
   }
 
-  /** Reshapes regions while one store at a time is down, and stops in the middle of a change. */
+  /**
+   * Splits, merges and moves regions while one store at a time is down, and returns in the middle
+   * of a change.
+   */
   private void churn() {
     int away = random.nextInt(cluster.size());
     int lateFrom = random.nextInt(16);
@@ -349,7 +354,10 @@ public final class MajorityLossSim {
                 + checker.firstDifference());
   }
 
-  /** Just after a leader's crash, an acknowledged write may be only in the Raft logs. */
+  /**
+   * Whether the region's leader is serving. Until then, just after a leader's crash, an
+   * acknowledged write may be only in the Raft logs.
+   */
   private boolean isServing(RegionInfo region) {
     var state =
         cluster.store(cluster.indexOf(region.leaderStoreId())).readProgress().state(region.id());

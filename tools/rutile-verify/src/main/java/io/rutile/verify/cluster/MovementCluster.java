@@ -102,7 +102,7 @@ final class MovementCluster extends TableCluster implements AutoCloseable {
     });
   }
 
-  /** The latest incarnation of a store, which may have stopped. */
+  /** Returns the latest incarnation of a store, which may have stopped. */
   MovementStore store(int index) {
     return stores[index];
   }

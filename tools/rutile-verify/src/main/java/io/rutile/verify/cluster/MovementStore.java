@@ -66,7 +66,9 @@ final class MovementStore implements SimUpper.Extension {
 
   /** The settings that all stores of a cluster share. */
   record Settings(CdcSettings cdc, LogSettings log, BackupSettings backup, long memoryBytes) {
-    /** Quotas from a few values up to more than a run writes. */
+    /**
+     * Returns random settings, with quotas that range from a few values to more than a run writes.
+     */
     static Settings random(SplittableRandom random) {
       Duration flushInterval = Duration.ofSeconds(random.nextInt(2, 12));
       return new Settings(
@@ -226,7 +228,7 @@ final class MovementStore implements SimUpper.Extension {
             with.fibers(),
             with.fibers(),
             resolvedTs::onFollowed));
-    log.subscribe(cluster::announce); // This does not block, since there is no task yet.
+    log.subscribe(cluster::announce); // Subscribing does not block, since there is no task yet.
   }
 
   private void startResolvedTs(SimUpper.Parts with) {
@@ -267,7 +269,7 @@ final class MovementStore implements SimUpper.Extension {
         fibers());
   }
 
-  /** Returns false if the store already has the file. */
+  /** Stores an uploaded SST. Returns false if the store already has the file. */
   private boolean receive(SSTMeta meta, byte[] content) {
     CRC32 crc = new CRC32();
     crc.update(content);
@@ -284,7 +286,10 @@ final class MovementStore implements SimUpper.Extension {
     }
   }
 
-  /** Requires that accounted memory is within its quotas, and that no commit came late. */
+  /**
+   * Checks that accounted memory is within its quotas, and that no transaction committed below a
+   * resolved ts.
+   */
   void checkMemory() {
     if (!cluster.hasLostStores && lateCommits.recent().isPresent()) {
       throw new ClusterViolation("store " + id() + " saw " + lateCommits.recent().get());

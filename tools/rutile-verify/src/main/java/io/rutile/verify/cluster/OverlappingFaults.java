@@ -124,7 +124,8 @@ final class OverlappingFaults {
   }
 
   /**
-   * Whether earlier losses are repaired, so that every region has a majority on the other stores.
+   * Whether the store may lose data now: earlier losses must be repaired, and every region must
+   * have a majority on the other stores.
    */
   private boolean mayLoseData(int store) {
     return !isRebuilding()

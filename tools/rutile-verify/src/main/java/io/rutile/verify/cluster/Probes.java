@@ -91,7 +91,7 @@ public final class Probes {
     return hits.getOrDefault(name, 0L);
   }
 
-  /** Those of the given probes that were never hit. */
+  /** Returns the given probes that were never hit. */
   public List<String> missed(Collection<String> names) {
     return names.stream().filter(name -> count(name) == 0).toList();
   }

@@ -141,7 +141,10 @@ final class RawWriter {
     return succeeds(slice, raw -> raw.put(request));
   }
 
-  /** First expects the key to be absent, then retries with the previous value from the response. */
+  /**
+   * Writes with compare-and-swap. It first expects the key to be absent, then retries with the
+   * previous value from the response.
+   */
   private boolean swap(Slice slice, Write write) {
     String key = write.keysIn(slice).getFirst();
     RawCASRequest.Builder request =
@@ -195,9 +198,9 @@ final class RawWriter {
   }
 
   /**
-   * In API V2 the client chooses the timestamp of the ingested versions. It must be older than
-   * later writes, but earlier writes would then hide the ingested versions, so the table is emptied
-   * first.
+   * Ingests raw SSTs. In API V2 the client chooses the timestamp of the ingested versions. It must
+   * be older than later writes, but earlier writes would then hide the ingested versions, so the
+   * table is emptied first.
    */
   private void ingest() {
     if (api == APIVersion.V2) {

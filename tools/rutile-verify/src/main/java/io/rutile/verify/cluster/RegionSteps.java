@@ -41,7 +41,7 @@ final class RegionSteps {
 
   private final List<Event> events = new ArrayList<>();
 
-  /** The observer for one store. */
+  /** Creates the observer for one store. */
   RegionObserver observer(Supplier<@Nullable KvEngine> engine, Supplier<Long> store) {
     return new RegionObserver() {
       @Override
@@ -73,7 +73,7 @@ final class RegionSteps {
     }
   }
 
-  /** One trace for each merge that was prepared. */
+  /** Returns one trace for each merge that was prepared. */
   List<Trace> merges() {
     List<Trace> merges = new ArrayList<>();
     Set<String> known = new HashSet<>();
@@ -88,7 +88,10 @@ final class RegionSteps {
     return merges;
   }
 
-  /** A total order of a region's epochs, since both components only increase. */
+  /**
+   * Returns a number that orders a region's epochs. The sum works because both components only
+   * increase.
+   */
   private static long order(Region region) {
     RegionEpoch epoch = region.getRegionEpoch();
     return epoch.getVersion() + epoch.getConfVer();
@@ -123,7 +126,10 @@ final class RegionSteps {
       return event.region().getId() == target.getId() && order(event.region()) > order(target);
     }
 
-    /** The first epoch in which the target has the source's range is that of the merge. */
+    /**
+     * Returns "merge" if the target covers the source's range at this epoch, and "change"
+     * otherwise. Only the first such epoch is the merge itself.
+     */
     private String entry(Region region) {
       boolean before = source.getEndKey().equals(target.getStartKey());
       boolean has =

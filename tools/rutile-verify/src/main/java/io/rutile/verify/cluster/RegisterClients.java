@@ -42,8 +42,8 @@ final class RegisterClients {
   }
 
   /**
-   * A key with a single writer, so that a lost write is detected. With concurrent writers, a lost
-   * write could be mistaken for an overwritten one.
+   * Returns a key with a single writer, so that a lost write is detected. With concurrent writers,
+   * a lost write could be mistaken for an overwritten one.
    */
   private static String ownKey(int client) {
     return (char) ('b' + 4 * client) + "-own";

@@ -20,7 +20,7 @@ final class Responses {
     return !retry;
   }
 
-  /** The response's string error field, or empty if there is none. */
+  /** Returns the response's string error field, or an empty string if there is none. */
   static String errorText(Message response) {
     FieldDescriptor field = response.getDescriptorForType().findFieldByName("error");
     return field != null && response.getField(field) instanceof String text ? text : "";

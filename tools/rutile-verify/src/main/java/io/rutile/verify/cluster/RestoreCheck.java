@@ -92,9 +92,12 @@ final class RestoreCheck {
         .restoreTs();
   }
 
-  /** A cluster can be restored only once, so the attempts that may be refused come first. */
+  /**
+   * Restores to a random point. A cluster can be restored only once, so the attempts that may be
+   * rejected come first.
+   */
   private void restoreAnyPoint() {
-    boolean crossDrops = random.nextInt(3) == 0; // which succeeds
+    boolean crossDrops = random.nextInt(3) == 0; // A restore across a dropped table succeeds.
     for (Chain chain : backups.chains()) {
       long checkpoint = backups.checkpoint();
       if (hasBulkChange(chain.backupTs(), checkpoint, crossDrops)
@@ -114,7 +117,10 @@ final class RestoreCheck {
     chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
   }
 
-  /** Often one that crosses a dropped table, the last one, or the longest. */
+  /**
+   * Picks a backup chain, preferring one that spans a dropped table, the latest one, or the longest
+   * one.
+   */
   private Chain anyChain() {
     List<Chain> chains = backups.chains();
     Optional<Chain> acrossDrop = chains.stream().filter(this::spansBulkChange).findFirst();
@@ -130,7 +136,10 @@ final class RestoreCheck {
     };
   }
 
-  /** Rare, because an incremental backup can cross only a dropped table. */
+  /**
+   * Whether a bulk change happened between the chain's first and last backups. This is rare,
+   * because the only bulk change that an incremental backup can span is a dropped table.
+   */
   private boolean spansBulkChange(Chain chain) {
     return hasBulkChange(chain.backups().getFirst().sight().readTs(), chain.backupTs(), true);
   }
@@ -158,7 +167,9 @@ final class RestoreCheck {
     };
   }
 
-  /** Returns false if the restore is refused. */
+  /**
+   * Restores to a point in the log and reads the result. Returns false if the restore is rejected.
+   */
   private boolean restoreWithLog(Chain chain, long restoreTs) {
     if (restoreTs <= chain.backupTs() || !target.coverage.hasStreams()) {
       return false;
@@ -201,7 +212,10 @@ final class RestoreCheck {
     target.world().probes.hit("restore refused: " + refusal.kind());
   }
 
-  /** Each key is credited to the backup, or the log, that had to supply its version. */
+  /**
+   * Reads the restored tables, and attributes each key to the backup, or the log, that had to
+   * supply its version.
+   */
   private void read(Chain chain, long readTs) {
     for (Table table : target.layout.txnTables()) {
       Map<String, String> rows = reader.rows(table, readTs);

@@ -31,7 +31,7 @@ final class SafeSteps {
   /** The highest resolved ts announced for each key since its last commit. */
   private final Map<byte[], Long> announced = new TreeMap<>(Bytes.ORDER);
 
-  /** The observer for a store. */
+  /** Creates the observer for one store. */
   RegionObserver observer() {
     return new RegionObserver() {
       @Override
@@ -41,7 +41,7 @@ final class SafeSteps {
     };
   }
 
-  /** Every replica applies the same record; the first one to do so marks the commit. */
+  /** Records a commit the first time that any replica applies its write record. */
   private void applied(Modify modify) {
     if (!(modify instanceof Modify.Put put) || put.cf() != Cf.WRITE) {
       return;
@@ -71,7 +71,7 @@ final class SafeSteps {
     }
   }
 
-  /** The longest traces. */
+  /** Returns the {@code count} longest traces. */
   List<Trace> busiest(int count) {
     List<Trace> all = new ArrayList<>(traces.values());
     all.sort(Comparator.comparingInt(Trace::size).reversed());

@@ -73,7 +73,7 @@ final class SimBucket {
     onStored = listener;
   }
 
-  /** An object by its full name, without delay or failure. */
+  /** Returns the object with this full name, without delay or failure. */
   byte @Nullable [] peek(String name) {
     return objects.get(name);
   }
@@ -97,14 +97,14 @@ final class SimBucket {
         });
   }
 
-  /** Fails every request for this long, and blocks meanwhile. */
+  /** Fails every request for {@code nanos}, and blocks the calling fiber until then. */
   void failFor(long nanos) {
     unreachable = true;
     Fiber.current().sleep(nanos);
     unreachable = false;
   }
 
-  /** Simulates one direction of a request. */
+  /** Simulates the delay, and possibly the failure, of a request or its response. */
   private void travel(int caller, String name) {
     Health now = affected == ALL_CALLERS || affected == caller ? health : Health.HEALTHY;
     if (now == Health.SLOW) {

@@ -44,7 +44,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   private static final long RETRY_NANOS = 2 * SimWorld.SECOND;
 
-  /** The threads and the storage of a coordinator that runs as a client of the cluster. */
+  /** Creates the context of a coordinator that runs as a client of the cluster. */
   CoordinatorContext context(long seed) {
     Fibers fibers = cluster.world.clients;
     return new CoordinatorContext(
@@ -134,7 +134,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
     return cluster.pd.setServiceSafePoint(serviceId, ttl.toSeconds(), safePoint);
   }
 
-  /** A stream that breaks has still delivered the responses before the break. */
+  /** If the stream breaks, the responses sent before the break are still delivered. */
   @Override
   public void backup(long storeId, BackupRequest request, Consumer<BackupResponse> responses) {
     List<BackupResponse> sent = new ArrayList<>();

@@ -47,7 +47,10 @@ final class SimCorruption {
         DataKeys.of(new byte[] {(byte) first}), DataKeys.of(new byte[] {(byte) (last + 1)}));
   }
 
-  /** After the faults, a scrub must lead to the repair of all remaining corruption. */
+  /**
+   * Requests a scrub, and waits until all remaining corruption is repaired. Call after the faults
+   * have stopped.
+   */
   void awaitRepair(SimWorld world, long untilNanos) {
     SimCluster cluster = world.cluster;
     cluster.store(store).scrubber().request();

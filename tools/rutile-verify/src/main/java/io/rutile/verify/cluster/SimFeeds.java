@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 final class SimFeeds implements Feeds {
   private static final long PAUSE_NANOS = 200 * World.MILLI;
 
-  /** A store has ended a watch permanently. */
+  /** Thrown when a store ends a watch permanently. */
   static final class Refusal extends RuntimeException {
     Refusal(String message) {
       super(message, null, false, false);

@@ -21,9 +21,9 @@ final class SimGarbage {
 
   private static final int BATCH_KEYS = 2;
 
-  /** The transactions whose versions are collected. */
+  /** The clients whose transactions produce the versions that GC collects. */
   interface Clients {
-    /** Every key that they may lock. */
+    /** Returns every key that the clients may lock. */
     List<String> keys();
 
     /**
@@ -38,7 +38,7 @@ final class SimGarbage {
   interface Registry {
     Registry NONE = new Registry() {};
 
-    /** The highest permitted safe point, up to {@code wanted}. */
+    /** Returns the highest permitted safe point, up to {@code wanted}. */
     default long limit(long wanted) {
       return wanted;
     }
@@ -71,12 +71,12 @@ final class SimGarbage {
     this.probes = probes;
   }
 
-  /** From now on safe points go through the registry. */
+  /** Sets the registry that limits and publishes later safe points. */
   void use(Registry given) {
     registry = given;
   }
 
-  /** Sets {@code gc.retention}, with which stores refuse reads below the safe point. */
+  /** Sets {@code gc.retention}, so that stores reject reads below the safe point. */
   void enableRetention() {
     retention = Duration.ofMillis(1);
   }
@@ -85,7 +85,7 @@ final class SimGarbage {
     return !retention.isZero();
   }
 
-  /** The listener runs whenever a compaction has dropped versions. */
+  /** Sets a listener that runs whenever a compaction has dropped versions. */
   void onDropped(Runnable listener) {
     onDropped = listener;
   }
@@ -104,7 +104,7 @@ final class SimGarbage {
     return SafePoints.ofCluster(safePoint).withRetention(retention);
   }
 
-  /** The newest timestamp that no client still uses. */
+  /** Returns safe points just below the oldest timestamp that a client still uses. */
   SafePoints belowHolds() {
     return SafePoints.ofCluster(oldestOpen() - 1);
   }
@@ -123,7 +123,7 @@ final class SimGarbage {
     open.computeIfPresent(timestamp, (any, count) -> count == 1 ? null : count - 1);
   }
 
-  /** A compaction on one store has dropped versions. */
+  /** Records that a compaction on one store has dropped versions. */
   void dropped(long versions) {
     if (versions > 0) {
       probes.hit("versions dropped by a compaction");

@@ -38,7 +38,7 @@ final class SimPdClient implements TaskBoard {
   private BiConsumer<String, ByteString> onPut = (key, value) -> {};
 
   /**
-   * @param driver resolved at the first call, since stores receive this client as they start
+   * @param driver supplies PD lazily, because stores receive this client while they start
    */
   SimPdClient(Supplier<SimPlacement> driver, SplittableRandom random) {
     this.driver = driver;

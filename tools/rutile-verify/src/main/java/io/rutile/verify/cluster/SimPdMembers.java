@@ -41,12 +41,12 @@ final class SimPdMembers {
     this.probes = probes;
   }
 
-  /** The region map of the member that leads, or is about to. */
+  /** Returns the region map of the current or next leader. */
   RegionStorage leaderRegions() {
     return leader.replica;
   }
 
-  /** One round of region sync. */
+  /** Runs one round of region sync. */
   void sync(RegionImage leaderMap) {
     prompt.receive(leaderMap);
     if (random.nextInt(LAG_ROUNDS) == 0) {

@@ -52,7 +52,7 @@ final class SimPlacement implements SimDriver {
   private static final long CLUSTER_ID = 7;
   private static final long TSO_WINDOW_MILLIS = 5_000;
 
-  /** How often PD's loop runs when there are no requests. */
+  /** The interval at which PD's loop runs when there are no requests. */
   private static final long TURN_NANOS = 100 * SimWorld.MILLI;
 
   private static final long HOUSEKEEPING_NANOS = SimWorld.SECOND;
@@ -235,12 +235,15 @@ final class SimPlacement implements SimDriver {
             scheduling -> scheduling.operators().all().stream().map(Operator::toString).toList());
   }
 
-  /** Every region that was ever reported. */
+  /** Returns the IDs of all regions that were ever reported. */
   SortedSet<Long> everReported() {
     return everReported;
   }
 
-  /** The regions with leaders, in key order, as PD knows or last knew them. */
+  /**
+   * Returns the regions that have leaders, in key order. Without a PD leader, returns the last
+   * known state.
+   */
   List<RegionInfo> regions() {
     List<RegionInfo> known = new ArrayList<>();
     for (RegionInfo region : image().regions().tree().scan(new byte[0], new byte[0], 0)) {
@@ -251,7 +254,7 @@ final class SimPlacement implements SimDriver {
     return known;
   }
 
-  /** What GetRegion returns for {@code key}; null if there is no region or no leader. */
+  /** Returns what GetRegion would for {@code key}, or null if there is no region or no leader. */
   @Nullable RegionInfo locate(byte[] key) {
     RegionInfo region = image().regions().find(key);
     return region == null || region.leaderHint().getId() == 0
@@ -264,7 +267,7 @@ final class SimPlacement implements SimDriver {
     return now != null && now.isBootstrapped() ? now.cluster().image() : lastImage;
   }
 
-  // Driven by the cluster.
+  // Methods called by the simulated cluster.
 
   @Override
   public PdGateway gateway() {

@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  * fails may still take effect.
  */
 final class SimRpc {
-  /** The sender id of a caller that is not a store. */
+  /** The sender ID of a caller that is not a store. */
   static final long CLIENT = 0;
 
-  /** No response came. */
+  /** Thrown when a call gets no response. */
   static final class Unavailable extends RutileException {
     Unavailable(String what) {
       super("KV:Unknown", ErrorCategory.RETRY_LATER, what + " is unavailable");
     }
   }
 
-  /** A response, or what the handler threw. */
+  /** A response, or the exception that the handler threw. */
   private record Reply<A>(@Nullable A response, @Nullable RutileException failure) {}
 
   private static final long RESET_NANOS = 10 * SimWorld.MILLI;

@@ -16,7 +16,7 @@ final class SimSafePoints implements SimGarbage.Registry {
     this.placement = placement;
   }
 
-  /** From now on, every service safe point has expired by the time that GC checks it. */
+  /** From now on, treats every service safe point as expired when GC checks it. */
   void expireHolds() {
     holdsExpired = true;
   }

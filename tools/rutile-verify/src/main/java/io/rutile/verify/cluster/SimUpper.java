@@ -216,7 +216,7 @@ final class SimUpper implements SimCluster.Upper {
         .toList();
   }
 
-  /** Background work is paced half of the time. */
+  /** Periodically turns the pacing of background work on and off. */
   private void paceLater(BackgroundQuota quota) {
     after(
         PACE_NANOS,
@@ -299,7 +299,7 @@ final class SimUpper implements SimCluster.Upper {
     fibers.abandon();
   }
 
-  /** The event loop shares the queue of the pools. */
+  /** Returns an event loop that shares the pools' task queue. */
   InlineLoop eventLoop() {
     Pool pool = new Pool();
     return new InlineLoop(task -> pool.resume(Priority.NORMAL, task), Runnable::run);

@@ -81,7 +81,7 @@ final class SimWorld extends World {
     this.lostCalls = lostCalls;
   }
 
-  /** Called after every step of the simulation. */
+  /** Sets a check that runs after every step of the simulation. */
   void onStep(Runnable check) {
     onStep = check;
   }

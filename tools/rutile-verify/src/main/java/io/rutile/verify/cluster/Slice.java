@@ -7,8 +7,9 @@ import java.util.List;
 /**
  * The part of a table within one region, according to PD.
  *
- * @param context addresses the leader
- * @param start a user key, as is {@code end}
+ * @param context the request context for the region's leader
+ * @param start the inclusive start, as a user key
+ * @param end the exclusive end, as a user key
  */
 record Slice(Table table, RegionInfo region, Context context, byte[] start, byte[] end) {
   List<String> keys() {

@@ -51,9 +51,9 @@ record SliceReads(
   private static final int COLUMN = 2;
   private static final int LIMIT_MAX = 10;
 
-  /** The read did not return rows. */
+  /** Thrown when a read returns an error instead of rows. */
   static final class Failed extends RuntimeException {
-    /** Empty for a region error. */
+    /** The key error, or the default instance for a region error. */
     final transient KeyError error;
 
     Failed(KeyError error) {
@@ -71,7 +71,7 @@ record SliceReads(
     private final Map<Key, Entry> entries = new HashMap<>();
     private long offers;
 
-    /** How often a query has been sent with the version of a cached result. */
+    /** Returns the number of queries sent with the version of a cached result. */
     long offers() {
       return offers;
     }
@@ -215,8 +215,8 @@ record SliceReads(
   }
 
   /**
-   * The range ends after the last key, because a range that spans a whole prefix would be treated
-   * as a point range.
+   * Builds a coprocessor request. Its range ends just after the last key, because a range that
+   * spans a whole prefix would be treated as a point range.
    */
   private Request.Builder request(int type, Message body) {
     return Request.newBuilder()

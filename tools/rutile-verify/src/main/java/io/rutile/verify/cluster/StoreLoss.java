@@ -24,9 +24,9 @@ final class StoreLoss {
   }
 
   /**
-   * Loses the stores and recovers. The history must be complete.
+   * Crashes the stores permanently and runs unsafe recovery. The history must be complete.
    *
-   * @param survivor a store that may be down, and so lack the latest writes
+   * @param survivor the index of a surviving store, which may be down and so lack the latest writes
    */
   void loseAndRecover(int survivor, SplittableRandom random) {
     SimCluster stores = world.cluster;

@@ -23,19 +23,21 @@ import java.util.TreeSet;
  * @param keys the table's keys, in order
  */
 record Table(String prefix, boolean raw, List<String> keys) {
-  /** Suffixes at the edges of the memcomparable encoding, and of the table. */
+  /** Key suffixes that exercise the boundaries of the memcomparable encoding and of the table. */
   private static final List<String> AWKWARD =
       List.of("", "\0", "\0\0", "\0".repeat(7), "\0".repeat(8), "\377", "\377".repeat(8), "\200/%");
 
   private static final int KEYS = 8;
   private static final int SUFFIX_BYTES_MAX = 12;
 
-  /** Long values are stored in the default CF, apart from their write records. */
+  /** Long values are stored in the default CF, separately from their write records. */
   private static final int LONG_VALUE_BYTES_MIN = 230;
 
   private static final int LONG_VALUE_BYTES_MAX = 900;
 
-  /** How a row starts: the ID of its only column, then the type of that column's datum. */
+  /**
+   * The prefix of a row: the ID of its only column, followed by the type of that column's datum.
+   */
   private static final String COLUMN_ID = "\10\4";
 
   private static final char COMPACT_BYTES = 2;
@@ -73,7 +75,7 @@ record Table(String prefix, boolean raw, List<String> keys) {
     return random.nextInt(5) == 0 ? Optional.empty() : Optional.of(anyRow(random, key, isLong));
   }
 
-  /** A unique row of one column, which names its key. */
+  /** Returns a unique single-column row whose value contains its key. */
   static String anyRow(SplittableRandom random, String key, boolean isLong) {
     int padding = isLong ? random.nextInt(LONG_VALUE_BYTES_MIN, LONG_VALUE_BYTES_MAX) : 0;
     String text = Long.toHexString(random.nextLong()) + "x".repeat(padding) + ":" + key;

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Changes whole tables while the cluster serves: flashbacks and, in some runs, imports, range
- * deletions and restores. After each change it reads the table in every way.
+ * Changes whole tables while the cluster is serving: flashbacks and, in some runs, imports, range
+ * deletions and restores. After each change it reads the table through every view.
  */
 final class TableAdmin {
   private static final long INTERVAL_NANOS_MAX = 20 * World.SECOND;
@@ -59,7 +59,10 @@ final class TableAdmin {
             });
   }
 
-  /** Picks one of TiDB's tables about half of the time. Every replica must have caught up. */
+  /**
+   * Destroys a table's range, preferring a TiDB table about half of the time. Every replica must
+   * have caught up.
+   */
   void destroyTable() {
     Table table =
         cluster.layout.txnTables().stream()
@@ -85,7 +88,9 @@ final class TableAdmin {
         });
   }
 
-  /** Takes an incremental backup, which may be refused, and a full one, as the manual advises. */
+  /**
+   * Takes an incremental backup, which may be rejected, and then a full one, as the manual advises.
+   */
   private void backUp() {
     backups.backUp(true);
     backups.backUp(false);

@@ -34,7 +34,9 @@ final class TableFlashback {
     this.history = history;
   }
 
-  /** The caller must have exclusive use of the table. */
+  /**
+   * Flashes the table back to a random version. The caller must have exclusive use of the table.
+   */
   void run(Table table, SplittableRandom random) {
     long version = anyVersion(table, random);
     cluster.garbage.begin(version);
@@ -96,8 +98,8 @@ final class TableFlashback {
     FlashbackToVersionResponse response =
         cluster.callLeader(slice, store -> store.txn().flashbackToVersion(request));
     require(response.getError().isEmpty(), "flashback cannot finish: " + response.getError());
-    // "Not prepared" follows an attempt whose response was lost. Any other cause shows up in the
-    // history check.
+    // FlashbackNotPrepared is expected after an attempt whose response was lost. The history check
+    // detects any other cause.
     return !response.hasRegionError() || response.getRegionError().hasFlashbackNotPrepared();
   }
 }

@@ -27,7 +27,7 @@ import java.util.function.Function;
  * each region, or to its leader alone, and has the leader ingest them.
  */
 final class TableImport {
-  /** The source of Lightning's physical import, which change feeds filter out. */
+  /** The txn_source of Lightning's physical import, which change feeds filter out. */
   private static final long TXN_SOURCE = 1 << 16;
 
   private TableImport() {}
@@ -69,9 +69,9 @@ final class TableImport {
   }
 
   /**
-   * One attempt to ingest these keys; returns whether it succeeded.
+   * Makes one attempt to ingest these keys, and returns whether it succeeded.
    *
-   * @param write writes the files on a store
+   * @param write writes the SSTs on a store
    */
   static boolean ingest(
       TableCluster cluster,

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A client that reads tables in every way, and reports the results to the {@link Judge}. */
+/** A client that reads tables through every view, and reports the results to the {@link Judge}. */
 final class TableReader {
   private static final List<View> RPCS =
       List.of(View.GET, View.SCAN, View.QUERY, View.CACHED_QUERY, View.CHECKSUM);
@@ -56,7 +56,7 @@ final class TableReader {
         });
   }
 
-  /** Reads the present state of a table once in each way. */
+  /** Reads the current state of a table once through each view. */
   void readEveryWay(Table table) {
     long now = world.timestamp();
     cluster.garbage.begin(now);
@@ -64,7 +64,7 @@ final class TableReader {
     cluster.garbage.end(now);
   }
 
-  /** Reads a table in each way at a timestamp that GC has passed. */
+  /** Reads a table through each view at a timestamp that GC has passed. */
   void readTooLate(Table table, long readTs) {
     VIEWS.forEach(view -> read(view, table, readTs));
   }
@@ -175,7 +175,9 @@ final class TableReader {
   }
 
   /**
-   * @param readTs 0 for a reader that must not push a transaction's commit ts
+   * Pushes or resolves the lock that blocked a read.
+   *
+   * @param readTs the read timestamp, or 0 if the reader must not push a transaction's commit ts
    * @param pushed receives the transactions that will commit after the snapshot
    */
   private void resolveConflict(KeyError error, long readTs, List<Long> pushed) {

@@ -148,7 +148,7 @@ final class TableTxn {
     writes.keySet().forEach(key -> calls.rollBack(key, startTs, world.now() + TXN_NANOS));
   }
 
-  /** After a failure: whether the transaction may be committed, now or later. */
+  /** Whether the transaction may be committed, now or later, although the commit failed. */
   boolean maybeCommitted() {
     return commit != null && commit.maybeCommitted();
   }
@@ -246,7 +246,9 @@ final class TableTxn {
     }
   }
 
-  /** Later generations overwrite some keys of earlier ones. */
+  /**
+   * Flushes all keys in several generations. Later generations overwrite some keys of earlier ones.
+   */
   private void flushAll() {
     List<String> keys = writtenKeys();
     int generations = random.nextInt(2, GENERATIONS_MAX + 1);

@@ -82,7 +82,7 @@ final class TableWatchers {
     watchers.add(resumed);
   }
 
-  /** Whether every watch has delivered all changes up to a timestamp, or has ended before. */
+  /** Whether every watch has either delivered all changes up to the timestamp or ended. */
   boolean havePassed(long timestamp) {
     return watchers.stream()
         .allMatch(one -> one.watch == null || one.watch.buffer().checkpoint() >= timestamp);

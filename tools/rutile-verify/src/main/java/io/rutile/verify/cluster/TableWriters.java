@@ -85,7 +85,7 @@ final class TableWriters implements SimGarbage.Clients {
     return commitTs;
   }
 
-  /** Prewrites and rolls back; returns whether it got that far. */
+  /** Prewrites and rolls back a transaction, and returns whether both steps completed. */
   private boolean rollBack(TableTxn txn) {
     try {
       txn.prewrite();
@@ -110,7 +110,7 @@ final class TableWriters implements SimGarbage.Clients {
     }
   }
 
-  /** Locks a key for a client that never comes back; returns whether the lock was written. */
+  /** Prewrites a key and abandons the lock. Returns whether the lock was written. */
   boolean abandonLock(SplittableRandom random, Table table) {
     List<String> key = List.of(Draws.oneOf(random, table.keys()));
     try {
@@ -168,7 +168,8 @@ final class TableWriters implements SimGarbage.Clients {
   private void settle(Fiber self, Predicate<TableTxn> which) {
     TxnCalls calls = new TxnCalls(world, self);
     for (TableTxn txn : undetermined.stream().filter(which).toList()) {
-      garbage.begin(txn.startTs); // another fiber may settle it first and release its hold
+      garbage.begin(
+          txn.startTs); // Another fiber may settle the transaction first and release its hold.
       try {
         if (undetermined.contains(txn)) {
           record(txn, calls.settle(txn.primary(), txn.startTs, world.now() + CALL_NANOS));

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 public final class TrimmedRegions {
   private TrimmedRegions() {}
 
-  /** What a mutant of {@link RegionImage#find} returns in place of {@code found}. */
+  /**
+   * Returns the trimmed region that the mutant of {@link RegionImage#find} returns in place of
+   * {@code found}.
+   */
   public static @Nullable RegionInfo trim(@Nullable RegionInfo found, RegionImage map, byte[] key) {
     if (found == null) {
       return null;

@@ -49,8 +49,9 @@ public final class TwoSitesSim {
   /**
    * The statistics of a run.
    *
-   * @param seen the states that PD went through
+   * @param seen the replication states that PD went through
    * @param end the state in which the primary data center was lost
+   * @param promised the number of writes that were guaranteed to survive
    */
   public record Outcome(
       long seed, Set<DRAutoSyncState> seen, DRAutoSyncState end, int writes, int promised) {}

@@ -42,14 +42,14 @@ final class TxnCalls {
   private static final long LOCK_WAIT_NANOS = 500 * World.MILLI;
   private static final int NEWEST_ONE_IN = 12;
 
-  /** The client timed out, and does not know the outcome. */
+  /** Thrown when the client times out and does not know the outcome. */
   static final class GivenUp extends RuntimeException {
     GivenUp() {
       super("no answer in time", null, false, false);
     }
   }
 
-  /** The transaction cannot commit any more. */
+  /** Thrown when the transaction can no longer commit. */
   static final class Refused extends RuntimeException {
     Refused(String reason) {
       super(reason, null, false, false);
@@ -180,7 +180,7 @@ final class TxnCalls {
     }
   }
 
-  /** A transaction's commit ts according to its primary, or 0. Has no side effects. */
+  /** Returns a transaction's commit ts according to its primary, or 0. Has no side effects. */
   long commitOf(String primary, long startTs, long untilNanos) {
     CheckTxnStatusResponse status = check(checkOf(primary, startTs), untilNanos);
     return status.hasError() ? 0 : status.getCommitVersion();
@@ -286,7 +286,7 @@ final class TxnCalls {
   }
 
   /**
-   * Resolves the lock that a write has met.
+   * Resolves the lock that blocked a write.
    *
    * @throws Refused for any other error
    */

@@ -55,7 +55,7 @@ public enum Change {
     this.rpcs = rpcs;
   }
 
-  /** The name in the reference. */
+  /** Returns the name used in the reference page. */
   public String title() {
     return title;
   }
@@ -64,7 +64,7 @@ public enum Change {
     return kind;
   }
 
-  /** The RPCs of a store that make this change. */
+  /** Returns the store RPCs that make this change. */
   public List<String> rpcs() {
     return rpcs.isEmpty() ? List.of() : List.of(rpcs.split(" "));
   }

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class History {
   /**
-   * Records that GC has dropped versions up to a safe point.
+   * A GC run that dropped versions up to a safe point.
    *
-   * @param atTs a timestamp from when GC ran
+   * @param atTs a timestamp taken when GC ran
    */
   private record GcRun(long safePoint, long atTs) {}
 
@@ -46,12 +46,12 @@ public final class History {
         (key, value) -> add(new Version(key, change, fromTs, doneTs, value, Version.Expiry.NEVER)));
   }
 
-  /** Adds a commit of a shared lock, which must change nothing. */
+  /** Records the commit of a shared lock, which must not change any value. */
   public void addSharedLock(String key, long commitTs) {
     sharedLocks.computeIfAbsent(key, _ -> new TreeSet<>()).add(commitTs);
   }
 
-  /** Notes that GC has dropped versions, which must change nothing. */
+  /** Records a GC run that dropped versions, which must not change any visible value. */
   public void addGcRun(long safePoint, long atTs) {
     gcRuns.add(new GcRun(safePoint, atTs));
   }
@@ -86,7 +86,10 @@ public final class History {
         .toList();
   }
 
-  /** A flashback may skip a key that already has the old value. */
+  /**
+   * Whether a change stream must carry the version. A flashback may skip a key that already has the
+   * old value.
+   */
   boolean isStreamed(Version version) {
     return version.change() == Change.FLASHBACK ? changesValue(version) : version.isCommit();
   }
@@ -102,7 +105,10 @@ public final class History {
         .findFirst();
   }
 
-  /** The values that a read may return. There are several only around a raw or bulk change. */
+  /**
+   * Returns the values that a read may return. There is more than one only around a raw or bulk
+   * change.
+   */
   Set<Optional<String>> possibleValues(String key, Sight sight) {
     Set<Optional<String>> values = new LinkedHashSet<>();
     for (Version version : versions(key).descendingMap().values()) {

@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Compares what clients saw with the {@link History}, by the rules of the {@link PairTable}. A
- * client can see a commit before its writer learns of it, so reports wait until {@link #judge} is
- * called with a complete history. A violation is an {@link AssertionError}.
+ * Compares what clients observed with the {@link History}, by the rules of the {@link PairTable}. A
+ * client can observe a commit before its writer learns of it, so reports are queued until {@link
+ * #judge} is called with a complete history. A violation throws {@link AssertionError}.
  */
 public final class Judge {
   private final History history;
@@ -93,8 +93,9 @@ public final class Judge {
   }
 
   /**
-   * A bulk change begins before its first request reaches a store. Until that request arrives, no
-   * backup or restore is refused.
+   * Whether a backup or restore read the key before the bulk change reached a store. The history
+   * dates a bulk change from before its first request, and no backup or restore is refused until
+   * that request arrives.
    */
   private boolean isBeforeArrival(Version bulk, Sight sight, Optional<String> found) {
     return (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE)
@@ -150,8 +151,8 @@ public final class Judge {
   }
 
   /**
-   * A stream of transactional keys claims to have delivered every change in {@code (afterTs,
-   * upToTs]}. It may have delivered later ones too.
+   * Reports that a stream of transactional keys claims to have delivered every change in {@code
+   * (afterTs, upToTs]}. It may have delivered later ones too.
    */
   public void sawChanges(
       View view, List<String> keys, long afterTs, long upToTs, Set<Delivery> delivered) {
@@ -185,7 +186,7 @@ public final class Judge {
   /**
    * Reports the old value that a feed sent with a change.
    *
-   * @param receivedTs a timestamp from after it was received
+   * @param receivedTs a timestamp taken after the change was received
    */
   public void sawOldValue(Delivery change, Optional<String> oldValue, long receivedTs) {
     Sight before = new Sight(View.CHANGEFEED, change.commitTs() - 1, receivedTs);
@@ -196,8 +197,8 @@ public final class Judge {
   }
 
   /**
-   * A feed of raw keys claims to have delivered all their writes. Stores choose the timestamps, so
-   * only the order is known. A repeated request may be delivered again.
+   * Reports that a feed of raw keys claims to have delivered all their writes. Stores choose the
+   * timestamps, so only the order is known. A retried request may be delivered twice.
    */
   public void sawRawChanges(List<String> keys, Set<Delivery> delivered) {
     reports.add(() -> {
@@ -242,7 +243,7 @@ public final class Judge {
     counts.note(reason, view, Verdict.REFUSED, "it was refused");
   }
 
-  /** A view was refused because these keys are raw. */
+  /** Reports that a view was refused because these keys are raw. */
   public void refusedRawKeys(View view, List<String> keys) {
     reports.add(() ->
         versionsIn(keys, 0, Long.MAX_VALUE)
@@ -285,7 +286,7 @@ public final class Judge {
     return PairTable.verdict(new PairTable.Pair(change, view)) == verdict;
   }
 
-  /** The changes that began after one timestamp and had ended by another. */
+  /** Returns the changes that began after {@code afterTs} and had ended by {@code upToTs}. */
   private Stream<Version> versionsIn(List<String> keys, long afterTs, long upToTs) {
     return keys.stream()
         .flatMap(key -> history.versions(key).tailMap(afterTs, false).values().stream())

@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** How often runs have reached each pair. A refused pair is reached only by a refusal. */
+/**
+ * Counts how often runs have covered each pair. A pair whose verdict is REFUSED is covered only by
+ * an actual refusal.
+ */
 public final class PairCounts {
   private final Map<Pair, Long> counts = new HashMap<>();
 

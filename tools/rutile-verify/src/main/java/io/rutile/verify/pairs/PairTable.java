@@ -61,9 +61,9 @@ public final class PairTable {
   }
 
   /**
-   * A rule, which applies to every pair of one of its changes and one of its views.
+   * A rule, which applies to every combination of its changes and views.
    *
-   * @param text what users are told; empty for checked pairs
+   * @param text the explanation in the reference page; empty for checked pairs
    */
   public record Rule(Verdict verdict, Set<Change> changes, Set<View> views, String text) {}
 

@@ -23,7 +23,7 @@ public record Version(
     return change.kind() == Change.Kind.COMMIT;
   }
 
-  /** Whether a snapshot from before the change can show it. */
+  /** Whether a snapshot from before the change can show this version. */
   boolean isRetroactive() {
     return !isCommit() && change != Change.INGEST;
   }

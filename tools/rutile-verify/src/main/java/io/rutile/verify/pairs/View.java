@@ -21,7 +21,7 @@ public enum View {
     this.title = title;
   }
 
-  /** The name in the reference. */
+  /** Returns the name used in the reference page. */
   public String title() {
     return title;
   }

@@ -108,7 +108,7 @@ public final class ChaosProxy implements AutoCloseable {
   private static void close(Socket client, Socket target) {
     try (client;
         target) {
-      // Only closes both sockets.
+      // The empty body closes both sockets.
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -47,7 +47,8 @@ final class ClassArchive {
   }
 
   /**
-   * The launcher splits options at spaces, and the absolute path of a checkout may contain some.
+   * Returns the path relative to the working directory. The launcher splits options at spaces, and
+   * the absolute path of a checkout may contain spaces.
    */
   private static Path relative(Path file) {
     return Path.of("").toAbsolutePath().relativize(file);

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * PD members and stores as processes, which a test can kill, pause and cut off. Owned by: the test
- * thread.
+ * PD members and stores running as processes, which a test can kill, pause and partition. Owned by:
+ * the test thread.
  *
  * <p>By default, each server is behind a proxy, and elections are ten times as fast as in
  * production: the minimum election timeout is {@link #ELECTION_MILLIS}, and a lease is a little
@@ -107,7 +107,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return cluster.launch(3, 1);
   }
 
-  /** Servers that start from now on run this build. */
+  /** Makes servers that start from now on run this build. */
   public void upgrade() {
     release = Optional.empty();
   }
@@ -201,6 +201,8 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   /**
+   * Restarts a PD member, without waiting for it.
+   *
    * @param flags additional command-line flags
    */
   public void restartPd(int member, String... flags) {
@@ -228,7 +230,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return pds.get(member);
   }
 
-  /** The PD members, and then the stores. */
+  /** Returns the PD members, followed by the stores. */
   public List<ServerProcess> servers() {
     return Stream.concat(pds.stream(), stores.stream()).toList();
   }

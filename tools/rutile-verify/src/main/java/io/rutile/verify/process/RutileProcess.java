@@ -68,8 +68,8 @@ public final class RutileProcess implements AutoCloseable {
   }
 
   /**
-   * The JIT options of a server, which follow those of the test's JVM. In CI's brief nightly run a
-   * server lives for seconds, so C2 would take much of its CPU time.
+   * Returns the JIT options for a server, which follow those of the test's JVM. In CI's short
+   * nightly run a server lives only for seconds, so C2 would take much of its CPU time.
    */
   static String compiler() {
     if (Long.getLong("rutile.night.seconds", 1) == 0) {

@@ -9,12 +9,14 @@ import java.util.Map;
  * @param options JVM options added to those of the launcher
  */
 public record ServerJvm(String heap, String options) {
-  /** The launcher's own options: tuned G1 and both compilers. */
+  /** Uses the launcher's default options: tuned G1 and both compilers. */
   public static ServerJvm shipped(String heap) {
     return new ServerJvm(heap, "");
   }
 
-  /** Serial GC and C1, which take the least CPU in a server that lives for seconds. */
+  /**
+   * Uses Serial GC and C1, which take the least CPU time in a server that lives only for seconds.
+   */
   public static ServerJvm cheap(String heap) {
     return new ServerJvm(heap, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1");
   }

@@ -59,7 +59,7 @@ public class ServerProcess {
    * Makes the server advertise a proxy, so that {@code links} can cut it off. Call this before
    * starting the server.
    *
-   * @param ownerOf names the server that opened a connection from a port
+   * @param ownerOf returns the name of the server that opened a connection from a port
    */
   public void addProxy(Links links, IntFunction<String> ownerOf) {
     advertisedPort = FreePorts.next();
@@ -80,9 +80,10 @@ public class ServerProcess {
   }
 
   /**
-   * The command line of a PD member, which joins the initial members unless it is one of them.
+   * Returns the command line of a PD member. A member that is not among the initial members joins
+   * them.
    *
-   * @param url turns a port into a URL
+   * @param url converts a port to a URL
    */
   public List<String> pdCommand(
       Path config, List<? extends ServerProcess> initialMembers, IntFunction<String> url) {
@@ -194,7 +195,7 @@ public class ServerProcess {
     process.ifPresent(paused ? RutileProcess::pause : RutileProcess::resume);
   }
 
-  /** New connections to this server's addresses reach {@code target}. */
+  /** Redirects new connections to this server's addresses to {@code target}. */
   public void resolveTo(ServerProcess target) {
     proxies.getFirst().redirect(target.port);
     if (isPd) {
@@ -202,7 +203,7 @@ public class ServerProcess {
     }
   }
 
-  /** What the latest process has printed. */
+  /** Returns the output of the latest process. */
   public String log() throws IOException {
     return logFrom(outputStart);
   }

@@ -19,7 +19,10 @@ public final class SocketOwners {
 
   private SocketOwners() {}
 
-  /** The name of the process that has a connection from {@code port}, or else "client". */
+  /**
+   * Returns the name of the process that has a connection from {@code port}, or "client" if none of
+   * them does.
+   */
   public static String ownerOf(int port, Map<String, Long> pids) {
     try {
       for (String inode : inodes(port)) {
@@ -70,7 +73,7 @@ public final class SocketOwners {
     try {
       return Files.readSymbolicLink(descriptor).toString();
     } catch (IOException e) {
-      return ""; // closed meanwhile
+      return ""; // the descriptor was closed concurrently
     }
   }
 }

@@ -154,7 +154,7 @@ public final class RaftMutants {
     });
   }
 
-  /** Forgets the synced hard state, so that a crash restores an older one. */
+  /** Drops updates of the synced hard state, so that a crash restores an older one. */
   private static CodeTransform lossy() {
     return dropAssignment("syncedHardState");
   }

@@ -207,7 +207,7 @@ public final class RaftSim {
     return true;
   }
 
-  // ---- nodes ----
+  // Nodes.
 
   private void tick(SimNode node) {
     clock.after(node.tickInterval, () -> tick(node));
@@ -227,7 +227,10 @@ public final class RaftSim {
     return node.pausedUntil > clock.now();
   }
 
-  /** Runs {@code work} on the node, later if it is paused, never if it has crashed by then. */
+  /**
+   * Runs {@code work} on the node. The work is deferred while the node is paused, and dropped if
+   * the node has crashed.
+   */
   private void onNode(SimNode node, int incarnation, Runnable work) {
     if (!node.isUp() || node.incarnation != incarnation) {
       return;
@@ -344,7 +347,7 @@ public final class RaftSim {
     pump(node);
   }
 
-  // ---- messages ----
+  // Messages.
 
   private void send(Message message) {
     checker.onSent(message);
@@ -406,7 +409,7 @@ public final class RaftSim {
     }
   }
 
-  // ---- clients ----
+  // Clients.
 
   private void client() {
     clock.after(1 + random.nextInt(calm ? 5 * SimOptions.TICK : 600), this::client);

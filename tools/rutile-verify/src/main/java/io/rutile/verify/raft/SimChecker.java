@@ -27,7 +27,7 @@ final class SimChecker {
 
   private record Committed(long term, ByteString data) {}
 
-  /** The terms of a node's log in memory, from the entry before its first one. */
+  /** The terms of a node's in-memory log, starting with the entry before its first one. */
   private record TermLog(long start, List<Long> terms) {
     /**
      * Sets the term at an index, truncates later entries, and returns the previous entry's term.
@@ -40,7 +40,7 @@ final class SimChecker {
     }
   }
 
-  /** How many of the latest committed entries a new leader is checked for. */
+  /** The number of most recently committed entries that a new leader is checked to have. */
   private static final int COMPLETENESS_WINDOW = 300;
 
   private final List<SimNode> nodes;

@@ -157,7 +157,7 @@ final class SimDisk implements RaftStorage {
     snapshotReady = ready;
   }
 
-  /** While the cache is cold, entries for followers have to be fetched first. */
+  /** Sets whether the cache is cold. While it is, entries for followers must be fetched first. */
   void setCold(boolean on) {
     cold = on;
     fetched.clear();

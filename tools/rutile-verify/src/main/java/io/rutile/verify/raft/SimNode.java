@@ -90,7 +90,9 @@ final class SimNode {
     raft = new RaftNode(config.build(), disk);
   }
 
-  /** Loses all memory, a suffix of the in-flight writes, and possibly unsynced state. */
+  /**
+   * Discards all in-memory state, a suffix of the in-flight writes, and possibly unsynced state.
+   */
   void crash() {
     int reached = random.nextInt(writing.size() + 1);
     for (int i = 0; i < reached; i++) {

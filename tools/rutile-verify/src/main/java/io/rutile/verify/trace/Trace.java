@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * is written as its rank among all timestamps of the run.
  */
 public final class Trace {
-  /** A timestamp or other large number of which only the order matters; 0 stays 0. */
+  /** A timestamp or other large number for which only the order matters. Zero is written as 0. */
   public record Time(long value) {}
 
   private final List<Map<String, Object>> steps = new ArrayList<>();

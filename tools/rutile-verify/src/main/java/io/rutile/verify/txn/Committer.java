@@ -104,7 +104,7 @@ final class Committer {
     sim.steps.acknowledged(txn.startTs, commitTs);
   }
 
-  // ---- prewrite ----
+  // Prewrite.
 
   private CompletableFuture<Void> prewrite(List<ByteString> keys, int tries) {
     return txn.maybeStall()
@@ -137,7 +137,7 @@ final class Committer {
     return error.hasLocked() || error.getAbort().contains("TsMismatch");
   }
 
-  /** A key that this transaction has locked exclusively must not have become shared. */
+  /** Checks that a key that this transaction has locked exclusively has not become shared. */
   private void checkMode(KeyError error) {
     if (error.getAbort().contains("shared mode") && txn.keepsLocks()) {
       sim.history.violation(txn.startTs + " has lost a key to sharers: " + error);
@@ -208,7 +208,7 @@ final class Committer {
             .setValue(ByteString.copyFromUtf8(change.value().orElse(""))));
   }
 
-  // ---- commit ----
+  // Commit.
 
   private CompletableFuture<Long> commitPrimary(long commitTs, int tries) {
     return commit(List.of(ByteString.copyFromUtf8(txn.primary)), commitTs)
@@ -266,7 +266,7 @@ final class Committer {
             change -> change.op() != Op.CheckNotExists && change.key().equals(key.toStringUtf8()));
   }
 
-  // ---- rollback ----
+  // Rollback.
 
   /** Rolls the transaction back, so that it can never commit. */
   CompletableFuture<Void> rollBack() {

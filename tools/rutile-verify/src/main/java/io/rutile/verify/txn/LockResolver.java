@@ -53,7 +53,7 @@ final class LockResolver {
    * Resolves a lock.
    *
    * @param caller the start_ts of the blocked transaction, or 0
-   * @param current the timestamp for the TTL check; the maximum expires every lock
+   * @param current the timestamp for the TTL check; the maximum timestamp expires every lock
    */
   CompletableFuture<TxnStatus> resolve(LockInfo lock, long caller, long current) {
     if (lock.getSharedLockInfosCount() > 0) {
@@ -127,7 +127,7 @@ final class LockResolver {
         : finish(lock, List.of(lock.getKey()), status.getCommitVersion());
   }
 
-  /** An expired async commit transaction is committed if all of its locks exist. */
+  /** Resolves an expired async commit transaction, which is committed if all of its locks exist. */
   private CompletableFuture<TxnStatus> checkSecondaries(
       LockInfo lock, LockInfo primary, CheckTxnStatusRequest request) {
     sim.asyncResolved++;

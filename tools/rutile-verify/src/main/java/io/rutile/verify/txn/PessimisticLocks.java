@@ -39,7 +39,8 @@ final class PessimisticLocks {
             .filter(change -> change.key().equals(txn.primary) || sim.random.nextInt(5) > 0)
             .toList();
     for (Change change : locked) {
-      // The primary needs an exclusive lock, through which resolvers find it.
+      // The primary needs an exclusive lock, because resolvers check the transaction's status
+      // through it.
       if (change.op() == Op.Lock && !change.key().equals(txn.primary) && sim.random.nextBoolean()) {
         txn.shared.add(change.key());
       }

@@ -90,7 +90,7 @@ final class Session {
     }
   }
 
-  @SuppressWarnings("unchecked") // The network answers with the response type of the request.
+  @SuppressWarnings("unchecked") // The response type always matches the request type.
   private <R extends Message> void onAnswer(
       Message request,
       SimRegion region,

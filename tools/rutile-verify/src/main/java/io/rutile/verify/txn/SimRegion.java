@@ -230,7 +230,7 @@ final class SimRegion {
         });
   }
 
-  /** The leader of the first region runs the deadlock detector. */
+  /** Makes the leader of the first region run the deadlock detector. */
   private void onLeading(SimStore store) {
     if (start.length == 0) {
       store.storage().deadlockDetector().setLeader(true);

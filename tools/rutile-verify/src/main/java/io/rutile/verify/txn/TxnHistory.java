@@ -95,7 +95,10 @@ final class TxnHistory {
     verdict(startTs, commitTs);
   }
 
-  /** Records a reported outcome: the commit ts, or 0 for a rollback. It must never change. */
+  /**
+   * Records a reported outcome: the commit ts, or 0 for a rollback. A transaction's outcome must
+   * never change.
+   */
   void verdict(long startTs, long commitTs) {
     Long before = verdicts.putIfAbsent(startTs, commitTs);
     if (before != null && before != commitTs) {
@@ -125,7 +128,7 @@ final class TxnHistory {
     }
   }
 
-  // ---- applied writes ----
+  // Applied writes.
 
   void applied(WriteBatchData data) {
     for (Modify modify : data.modifies()) {
@@ -166,8 +169,8 @@ final class TxnHistory {
   }
 
   /**
-   * A commit record may overwrite a copy of itself, or a rollback. It must preserve a protected or
-   * overlapped rollback in its flag.
+   * Whether a commit record may replace the existing record. It may overwrite a copy of itself or a
+   * rollback, but must preserve a protected or overlapped rollback in its flag.
    */
   private static boolean mayReplace(Write before, Write write) {
     if (before.type() == WriteType.ROLLBACK) {
@@ -190,7 +193,7 @@ final class TxnHistory {
     return overlaps;
   }
 
-  // ---- checks ----
+  // Checks.
 
   /** Returns all violations. */
   List<String> check() {

@@ -128,7 +128,7 @@ public final class TxnSim {
   /**
    * Runs a seed.
    *
-   * @param transactions how many each client runs
+   * @param transactions the number of transactions per client
    */
   public static Result run(long seed, int transactions) {
     return run(seed, transactions, null);
@@ -258,7 +258,7 @@ public final class TxnSim {
     }
   }
 
-  // ---- shared helpers ----
+  // Shared helpers.
 
   void after(long delayNanos, Runnable task) {
     timers.after(delayNanos, task);

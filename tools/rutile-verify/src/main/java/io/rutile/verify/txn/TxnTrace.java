@@ -77,7 +77,7 @@ final class TxnTrace {
   private long drawn;
 
   /**
-   * @param trace null to disable tracing
+   * @param trace the trace to append to, or null to disable tracing
    */
   TxnTrace(@Nullable Trace trace, SimOracle oracle) {
     this.trace = trace;
@@ -95,9 +95,12 @@ final class TxnTrace {
     trace.step(op, fields);
   }
 
-  // ---- clients ----
+  // Client events.
 
-  /** The sets are serialized at the end of the run, so the plan may grow until then. */
+  /**
+   * Records the start of a transaction. The plan's sets are serialized at the end of the run, so
+   * they may still grow.
+   */
   void begins(long startTs) {
     Plan plan = plan(startTs);
     step(
@@ -156,7 +159,7 @@ final class TxnTrace {
     step("read", "key", key, "ts", new Time(timestamp), "txn", new Time(writer));
   }
 
-  // ---- leaders ----
+  // Leader events.
 
   /** Records that a region has lost its leader, and with it the in-memory state. */
   void leaderless(SimRegion region) {
@@ -178,9 +181,11 @@ final class TxnTrace {
     }
   }
 
-  // ---- writes ----
+  // Writes.
 
-  /** The leader is about to replicate a write: its memory locks are published. */
+  /**
+   * Records that the leader is about to replicate a write, whose memory locks are now published.
+   */
   void proposed(SimRegion region, WriteBatchData data) {
     if (trace == null) {
       return;
@@ -253,7 +258,10 @@ final class TxnTrace {
     }
   }
 
-  /** The primary decides the outcome, so it is traced first. */
+  /**
+   * Whether the key is its transaction's primary. The primary decides the outcome, so it is traced
+   * first.
+   */
   private boolean isPrimary(String key) {
     return locks.get(key) instanceof Lock lock && plan(lock.startTs()).primary.contains(key);
   }

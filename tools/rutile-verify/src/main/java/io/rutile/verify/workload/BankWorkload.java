@@ -43,7 +43,7 @@ public final class BankWorkload {
   private final ConcurrentLinkedQueue<String> wrong = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param name a name for its keys, which must be unused
+   * @param name a unique name, used in the workload's keys
    */
   public BankWorkload(Connections connections, String name) {
     this(connections, name, new Clients());

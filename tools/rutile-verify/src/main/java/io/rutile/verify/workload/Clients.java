@@ -29,7 +29,7 @@ public final class Clients {
     this(() -> {});
   }
 
-  /** Clients that run {@code pause} after each step. */
+  /** Creates clients that run {@code pause} after each step. */
   public Clients(Step pause) {
     this.pause = pause;
   }

@@ -55,7 +55,10 @@ public final class ClusterFollower implements AutoCloseable {
     final Map<Long, Span> spans = new HashMap<>();
     private @Nullable StreamObserver<ChangeDataRequest> requests;
 
-    /** If the store is down, the stream may fail before it is added to {@code feeds}. */
+    /**
+     * Whether the stream has ended. If the store is down, it may fail before it is added to {@code
+     * feeds}.
+     */
     private boolean isOver;
 
     @Override

@@ -114,7 +114,10 @@ public final class Connections implements AutoCloseable {
                     && region.downPeers().isEmpty());
   }
 
-  /** Splits at a raw key. Returns false if the store refused or timed out; the caller may retry. */
+  /**
+   * Splits at a raw key. Returns false if the store rejected the request or timed out; the caller
+   * may retry.
+   */
   public boolean split(byte[] rawKey) {
     return split(List.of(rawKey));
   }

@@ -8,7 +8,7 @@ public final class Keys {
   /** The first letters of keys, one for each region. */
   private static final String LETTERS = "bhpw";
 
-  /** Where to split, as raw keys. */
+  /** The split keys, as raw keys. */
   public static final List<byte[]> SPLITS = List.of(bytes("f"), bytes("m"), bytes("t"));
 
   private Keys() {}

@@ -47,7 +47,9 @@ public final class ListAppendWorkload {
   private static final long UNDETERMINED = -1;
 
   /**
-   * @param undetermined how many commits ended with an unknown outcome
+   * The result of a run.
+   *
+   * @param undetermined the number of commits that ended with an unknown outcome
    */
   public record Result(int attempts, int commits, int undetermined, List<String> anomalies) {}
 
@@ -74,7 +76,7 @@ public final class ListAppendWorkload {
   private final Map<CommitMode, AtomicInteger> commits = new HashMap<>();
 
   /**
-   * @param name a name for its keys, which must be unused
+   * @param name a unique name, used in the workload's keys
    */
   public ListAppendWorkload(Rutile db, String name, Clients clients) {
     this.clients = clients;
@@ -120,7 +122,7 @@ public final class ListAppendWorkload {
     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
   }
 
-  /** A third of the transactions stay in one region, where 1PC is possible. */
+  /** Runs one appending transaction. A third of them stay in one region, where 1PC is possible. */
   private void append(Trial trial, CommitMode mode, AtomicInteger count, SplittableRandom random) {
     // With a short timeout, a failover ends some commits as undetermined.
     Duration timeout = Duration.ofMillis(random.nextBoolean() ? 500 : 20_000);
@@ -209,7 +211,8 @@ public final class ListAppendWorkload {
   }
 
   /**
-   * Locking reads return the latest values, so only {@link ListAppendChecker} checks those reads.
+   * Converts an attempt for the replay checker. Locking reads return the latest values, so they are
+   * left to {@link ListAppendChecker}.
    */
   private static Transaction asTransaction(Trial trial) {
     Map<String, Optional<String>> reads = new HashMap<>();

@@ -39,8 +39,8 @@ public final class PutLatency {
   private volatile Samples samples = new Samples();
 
   /**
-   * @param name a name for its keys
-   * @param regions the number of keys
+   * @param name a name used in the workload's keys
+   * @param regions the number of keys, one per region
    */
   public PutLatency(Connections connections, String name, int regions) {
     this.connections = connections;

@@ -55,7 +55,7 @@ public final class RegisterWorkload {
       new ConcurrentLinkedQueue<>();
 
   /**
-   * @param name a name for its keys, which must be unused
+   * @param name a unique name, used in the workload's keys
    */
   public RegisterWorkload(Connections connections, String name) {
     this(connections, name, new Clients());

@@ -149,8 +149,8 @@ final class SkewTransaction {
   }
 
   /**
-   * The transaction for the replay checker. Its locked reads amount to a second snapshot, just
-   * before its commit.
+   * Converts the transaction for the replay checker. Its locked reads count as a second snapshot,
+   * taken just before its commit.
    *
    * @param readsHold whether to require that nothing it has read changes before it commits
    */

@@ -103,7 +103,10 @@ public final class SkewWorkload {
     }
   }
 
-  /** A closed client sends nothing more, so its locks stay as a crash would leave them. */
+  /**
+   * Starts a commit and closes the client. A closed client sends nothing more, so its locks stay as
+   * a crash would leave them.
+   */
   private void crash(RandomGenerator random) throws InterruptedException {
     try (Rutile crashing = Rutile.connect(pdEndpoint)) {
       long begunNanos = System.nanoTime();
@@ -168,7 +171,10 @@ public final class SkewWorkload {
     }
   }
 
-  /** The commit ts is the first timestamp at which the receipt exists. */
+  /**
+   * Determines an undetermined commit's outcome. Its commit ts is the first timestamp at which its
+   * commit marker exists.
+   */
   private void settle(SkewTransaction txn) {
     long absent = txn.startTs();
     long present = Connections.withRetries(db::timestamp);
