@@ -111,14 +111,14 @@ class DiskFailureTest {
     injectedFailure = Kind.NO_SPACE;
     List<CompletableFuture<Applied>> writes = new ArrayList<>();
     RealStore.await(
-        "a refusal",
+        "a rejected write",
         () -> {
           writes.add(RealStore.put(store, context, "caught-" + writes.size(), 1));
           return writes.stream().anyMatch(DiskFailureTest::isRefused);
         });
     CompletableFuture<Applied> last = RealStore.put(store, context, "refused", 1);
     // Once this write is rejected, all earlier rejections have arrived.
-    RealStore.await("an answer", () -> isRefused(last));
+    RealStore.await("the write to complete", () -> isRefused(last));
     writes.removeIf(DiskFailureTest::isRefused);
     return writes;
   }
@@ -150,10 +150,10 @@ class DiskFailureTest {
       injectedFailure = null;
       caught.forEach(CompletableFuture::join);
       RealStore.await(
-          "room again",
+          "writes to succeed again",
           () -> {
             CompletableFuture<Applied> write = RealStore.put(store, context, "after", 1);
-            RealStore.await("an answer", write::isDone);
+            RealStore.await("the write to complete", write::isDone);
             return !write.isCompletedExceptionally();
           });
       try (RegionSnapshot snapshot = RealStore.readable(store, context)) {
@@ -208,7 +208,7 @@ class DiskFailureTest {
       for (int i = 0; i < 200; i++) {
         RealStore.put(store, context, "key-" + i, 1_000).join();
       }
-      RealStore.await("room", () -> log.usedBytes() <= Math.min(threshold, available));
+      RealStore.await("log compaction", () -> log.usedBytes() <= Math.min(threshold, available));
       RealStore.put(store, context, "after", 1).join();
     }
     assertThat(fatal).isEmpty();

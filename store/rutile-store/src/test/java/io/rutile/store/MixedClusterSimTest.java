@@ -56,7 +56,7 @@ class MixedClusterSimTest {
       ReplicationTest.transferLeader(cluster, region.getId(), target);
       cluster.runNanos(2 * SECOND);
     }
-    throw new AssertionError("store " + store + " does not get the leadership");
+    throw new AssertionError("store " + store + " did not become leader");
   }
 
   @ParameterizedTest

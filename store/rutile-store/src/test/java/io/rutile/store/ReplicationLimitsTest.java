@@ -403,7 +403,7 @@ class ReplicationLimitsTest {
       assertThat(cluster.runUntil(() -> built() > 0, 60 * SECOND)).isTrue();
       cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(1));
       cluster.runNanos(60 * SECOND);
-      assertThat(built()).as("it may still be wanted").isPositive();
+      assertThat(built()).as("the snapshot may still be needed").isPositive();
       assertThat(cluster.runUntil(() -> built() == 0, 600 * SECOND)).isTrue();
     }
   }

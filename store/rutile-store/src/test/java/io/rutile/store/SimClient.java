@@ -88,6 +88,6 @@ final class SimClient {
       }
       cluster.runNanos(SECOND / 2);
     }
-    throw new AssertionError("get of " + key + " was not answered");
+    throw new AssertionError("get of " + key + " timed out");
   }
 }

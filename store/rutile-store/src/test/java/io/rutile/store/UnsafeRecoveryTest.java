@@ -422,7 +422,7 @@ class UnsafeRecoveryTest {
       assertThat(client.get("a")).as("its data is lost").isEmpty();
       Region twice = region.toBuilder().setId(cluster.pd().allocId()).build();
       StoreReport refused = step(cluster, 0, RecoveryPlan.newBuilder().addCreates(twice));
-      assertThat(refused.getPeerReportsList()).as("the keys are taken").hasSize(1);
+      assertThat(refused.getPeerReportsList()).as("the range already has a region").hasSize(1);
       cluster.crash(0);
       cluster.start(0);
       assertThat(client.get("b")).as("after a restart").isEqualTo("2");

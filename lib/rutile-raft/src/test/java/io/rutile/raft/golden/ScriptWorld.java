@@ -93,7 +93,7 @@ final class ScriptWorld {
       case "heal" -> cutLinks.clear();
       case "stabilize" -> stabilize(args);
       case "show-network" -> network.forEach(message -> trace.add(Trace.describe(message)));
-      default -> throw new IllegalArgumentException("unknown verb: " + verb);
+      default -> throw new IllegalArgumentException("unknown command: " + verb);
     }
   }
 
@@ -308,7 +308,7 @@ final class ScriptWorld {
         return;
       }
     }
-    throw new IllegalStateException("the nodes do not come to rest");
+    throw new IllegalStateException("the nodes did not stabilize");
   }
 
   private boolean work(ScriptNode node) {

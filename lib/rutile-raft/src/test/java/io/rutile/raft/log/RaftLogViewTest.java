@@ -176,7 +176,7 @@ class RaftLogViewTest {
     }
     assertThat(read).as("seed %d", seed).isEqualTo(model);
     assertThat(disk.allEntries().subList(0, (int) log.persisted()))
-        .as("seed %d: what is reported durable is on the disk", seed)
+        .as("seed %d: persisted entries are on disk", seed)
         .isEqualTo(model.subList(0, (int) log.persisted()));
   }
 

@@ -163,14 +163,14 @@ class ApplyWorkerTest {
     worker.mailbox().offer(commit(INSTALLING, 21));
     worker
         .mailbox()
-        .offer(new ApplyCommand.Remove(INSTALLING, INSTALLING * 10, () -> events.add("buried")));
+        .offer(new ApplyCommand.Remove(INSTALLING, INSTALLING * 10, () -> events.add("removed")));
     worker.turn();
     assertThat(events).containsExactly("region 2 applied 6");
 
     installs.remove().run();
     worker.turn();
     assertThat(events)
-        .containsExactly("region 2 applied 6", "installed", "region 1 applied 21", "buried");
+        .containsExactly("region 2 applied 6", "installed", "region 1 applied 21", "removed");
   }
 
   /** A listener that ignores all events. */

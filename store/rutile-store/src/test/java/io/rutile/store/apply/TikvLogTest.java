@@ -164,7 +164,7 @@ class TikvLogTest {
                   hex(request.getDeleteRange().getStartKey()),
                   hex(request.getDeleteRange().getEndKey()))
               .clear();
-      default -> throw new IllegalStateException("nothing recorded asks for " + request);
+      default -> throw new IllegalStateException("unexpected request in the recording: " + request);
     }
   }
 

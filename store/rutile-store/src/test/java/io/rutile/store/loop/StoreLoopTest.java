@@ -274,7 +274,7 @@ class StoreLoopTest {
     if (logWriter.poll() instanceof LogCommand.Append append) {
       return new StoreCommand.Persisted(append.encoded().appends());
     }
-    throw new AssertionError("nothing was to be written");
+    throw new AssertionError("no append was sent to the log writer");
   }
 
   private ReadView view() {

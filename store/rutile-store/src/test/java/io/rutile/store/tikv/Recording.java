@@ -38,7 +38,7 @@ public final class Recording {
           case 'S' ->
               snapshots.add(new SentSnapshot(RaftMessage.parseFrom(record), new ArrayList<>()));
           case 'C' -> snapshots.getLast().chunks().add(record);
-          default -> throw new IllegalStateException("a record of kind " + kind);
+          default -> throw new IllegalStateException("unknown record kind " + kind);
         }
       }
     } catch (IOException e) {

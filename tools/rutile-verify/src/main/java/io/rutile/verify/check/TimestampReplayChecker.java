@@ -55,7 +55,7 @@ public final class TimestampReplayChecker {
                 .computeIfAbsent(key, any -> new TreeMap<>(Long::compareUnsigned))
                 .put(transaction.commitTs(), transaction);
         if (other != null) {
-          violations.add(new Violation("one writer a version", other + " and " + transaction));
+          violations.add(new Violation("one writer per version", other + " and " + transaction));
         }
       }
     }

@@ -33,7 +33,7 @@ final class ClusterChecker {
   /** Checks that each region has at most one lease holder, whenever time has advanced. */
   void everyStep() {
     if (placement.everReported().size() > REGIONS_EVER_MAX) {
-      throw new ClusterViolation("regions split without end");
+      throw new ClusterViolation("too many regions: splits do not stop");
     }
     long now = cluster.clock().monotonicNanos();
     if (now == checkedNanos) {
@@ -60,7 +60,7 @@ final class ClusterChecker {
     byte[] end = new byte[0];
     for (RegionInfo region : regions) {
       if (Bytes.compare(region.startKey(), end) != 0) {
-        throw new ClusterViolation("regions do not tile the key space: " + regions);
+        throw new ClusterViolation("regions have gaps or overlaps: " + regions);
       }
       end = region.endKey();
     }

@@ -242,7 +242,7 @@ public final class ClusterSim {
       bank.startOpening();
       require(
           injector.runUntilReplicated(world.now() + CALM_NANOS), "initial replication timed out");
-      require(world.runToEnd(world.now() + CALM_NANOS), "the accounts are never opened");
+      require(world.runToEnd(world.now() + CALM_NANOS), "account creation timed out");
       long end = world.now() + faultSeconds * SimWorld.SECOND;
       for (int i = 0; i < REGISTER_CLIENTS; i++) {
         registers.start(i, random.split(), end);

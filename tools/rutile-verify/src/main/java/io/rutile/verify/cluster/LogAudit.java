@@ -215,7 +215,7 @@ final class LogAudit {
     }
     require(
         Optional.ofNullable(value).map(Latin1::text).equals(version.value()),
-        "the log has another value for " + version);
+        "the log has the wrong value for " + version);
     return flush;
   }
 }

@@ -286,7 +286,7 @@ public final class MajorityLossSim {
     }
     await(() -> !recovery().isRunning(), () -> "the recovery does not end");
     while (recovery().show().getLast().info().contains("older copies would replace")) {
-      require(corrupt != null && corrupt.losesARow(), "a sound copy counts as corrupt");
+      require(corrupt != null && corrupt.losesARow(), "an intact copy was reported as corrupt");
       require(begin(ids), "the recovery does not begin after its warning");
       await(() -> !recovery().isRunning(), () -> "the recovery does not end");
     }
@@ -340,7 +340,7 @@ public final class MajorityLossSim {
     }
     await(
         () -> corrupt == null || corrupt.isRepaired(),
-        () -> "the corrupt file stays: " + injector.unsettled());
+        () -> "the corrupt file is not repaired: " + injector.unsettled());
     await(
         () ->
             world.clients.isEmpty()

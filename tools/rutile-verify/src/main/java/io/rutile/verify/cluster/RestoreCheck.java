@@ -234,7 +234,7 @@ final class RestoreCheck {
             List.of(key),
             value == null ? Map.of() : Map.of(key, value));
       }
-      require(rows.isEmpty(), "the restored cluster has keys that nobody wrote");
+      require(rows.isEmpty(), "the restored cluster has keys that were never written");
     }
   }
 

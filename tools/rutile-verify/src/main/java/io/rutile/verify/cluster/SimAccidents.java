@@ -190,7 +190,7 @@ final class SimAccidents {
               .build();
       boolean done = meta().commit(write);
       if (started && random.nextInt(LOST_RESPONSE_ONE_IN) == 0) {
-        throw ClusterException.unknown("the answer was lost");
+        throw ClusterException.unknown("the response was lost");
       }
       return done;
     }

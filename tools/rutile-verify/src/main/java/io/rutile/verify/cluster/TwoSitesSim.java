@@ -377,7 +377,7 @@ public final class TwoSitesSim {
                         .get(RawGetRequest.newBuilder().setContext(context).setKey(bytes).build()),
                 got -> got.hasRegionError() ? got.getRegionError() : null)
             .answer();
-    require(answer != null, "no answer for " + key);
+    require(answer != null, "no response for " + key);
     return answer != null
         && Bytes.compare(answer.getValue().toByteArray(), bytes.toByteArray()) == 0;
   }

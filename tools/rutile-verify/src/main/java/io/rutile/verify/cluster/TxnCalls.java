@@ -45,7 +45,7 @@ final class TxnCalls {
   /** Thrown when the client times out and does not know the outcome. */
   static final class GivenUp extends RuntimeException {
     GivenUp() {
-      super("no answer in time", null, false, false);
+      super("timed out", null, false, false);
     }
   }
 

@@ -34,7 +34,7 @@ public final class Loopback implements AutoCloseable {
     try {
       HttpResponse<String> response = fetch("GET", endpoint, path);
       if (response.statusCode() != 200) {
-        throw new IllegalStateException(path + " answered " + response.statusCode());
+        throw new IllegalStateException(path + " returned status " + response.statusCode());
       }
       return response.body();
     } catch (IOException e) {

@@ -165,7 +165,7 @@ final class SimChecker {
     ConfState members = raft.status().confState();
     TermLog log = logOf(leader);
     int slot = (int) (index - log.start());
-    require(slot < log.terms().size(), "committed unseen", leader, index);
+    require(slot < log.terms().size(), "committed an index beyond the leader's log", leader, index);
     long term = log.terms().get(slot);
     require(term == raft.term(), "committed an older term by counting", leader, term, index);
     require(

@@ -140,7 +140,7 @@ final class Committer {
   /** Checks that a key that this transaction has locked exclusively has not become shared. */
   private void checkMode(KeyError error) {
     if (error.getAbort().contains("shared mode") && txn.keepsLocks()) {
-      sim.history.violation(txn.startTs + " has lost a key to sharers: " + error);
+      sim.history.violation(txn.startTs + " lost an exclusive lock to a shared lock: " + error);
     }
   }
 

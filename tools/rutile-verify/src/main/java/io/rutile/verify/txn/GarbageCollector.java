@@ -61,7 +61,7 @@ final class GarbageCollector {
   private CompletableFuture<Void> resolveLocks(
       Session session, SimRegion region, long point, int scansLeft) {
     if (scansLeft == 0) {
-      return CompletableFuture.failedFuture(new Unanswered("locks that stay"));
+      return CompletableFuture.failedFuture(new Unanswered("locks remain after the last scan"));
     }
     LockResolver resolver = new LockResolver(sim, session);
     return session

@@ -210,7 +210,7 @@ final class LockResolver {
           sim.resolved++;
           if (resolved.hasError()) {
             sim.history.violation(
-                "end of " + startTs + " at " + commitTs + " on " + keys + ": " + resolved);
+                "resolving " + startTs + " at " + commitTs + " on " + keys + ": " + resolved);
           }
         });
   }

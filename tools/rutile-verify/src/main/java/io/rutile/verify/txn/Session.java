@@ -101,7 +101,7 @@ final class Session {
     if (response != null && !hasRegionError(response)) {
       result.complete((R) response);
     } else if (number == ATTEMPTS && !sim.isCalm()) {
-      result.completeExceptionally(new Unanswered("no answer"));
+      result.completeExceptionally(new Unanswered("no response"));
     } else {
       long pause = (5 + sim.random.nextInt(20)) * SimOptions.MILLI;
       sim.after(pause, () -> attempt(request, region, startTs, number + 1, result));

@@ -110,12 +110,12 @@ final class SimNetwork {
     sim.open.begin(startTs);
     dispatch(store.storage().txn(), request)
         .whenComplete((response, failure) -> {
-          sim.note(() -> "answer " + response + " to " + request);
+          sim.note(() -> "response " + response + " to " + request);
           if (calls.remove(call)) {
             sim.open.end(startTs);
           }
           if (failure != null) {
-            sim.history.violation("request broke: " + request + " " + failure);
+            sim.history.violation("request failed: " + request + " " + failure);
           } else if (store.isAlive() && !lost()) {
             sim.trace(response);
             sim.after(sim.delay(), () -> answer.complete(response));

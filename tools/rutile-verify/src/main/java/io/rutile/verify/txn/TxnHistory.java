@@ -230,7 +230,7 @@ final class TxnHistory {
     Intent intent = intents.get(startTs);
     Set<String> keys = committedKeys.getOrDefault(startTs, Set.of());
     if (intent == null || !intent.written().equals(keys)) {
-      violation(startTs + "@" + commitTs + " committed " + keys + ", meant " + intent);
+      violation(startTs + "@" + commitTs + " committed " + keys + ", but its intent was " + intent);
       return null;
     }
     Map<String, Optional<String>> absent = new HashMap<>();

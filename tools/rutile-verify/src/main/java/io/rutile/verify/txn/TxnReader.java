@@ -170,7 +170,7 @@ final class TxnReader {
   private CompletableFuture<Void> afterLock(
       KeyError error, int tries, Supplier<CompletableFuture<Void>> again) {
     if (!error.hasLocked()) {
-      sim.history.violation("read refused: " + error);
+      sim.history.violation("read failed: " + error);
     }
     if (tries == 0 || !error.hasLocked()) {
       return CompletableFuture.failedFuture(new Unanswered("locked"));

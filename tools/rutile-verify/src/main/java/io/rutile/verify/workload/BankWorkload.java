@@ -144,7 +144,7 @@ public final class BankWorkload {
       negative |= balance < 0;
     }
     if (accounts.size() != ACCOUNTS || total != ACCOUNTS * START_BALANCE || negative) {
-      wrong.add("at " + timestamp + ": " + accounts.size() + " accounts with " + total + " in all");
+      wrong.add("at " + timestamp + ": " + accounts.size() + " accounts with a total of " + total);
     }
     sums.incrementAndGet();
   }

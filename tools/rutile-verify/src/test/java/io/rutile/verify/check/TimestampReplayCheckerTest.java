@@ -65,7 +65,7 @@ class TimestampReplayCheckerTest {
             rules(
                 txn(1, 5, Map.of(), Map.of("k", "a"), 0, 9),
                 txn(2, 5, Map.of(), Map.of("k", "b"), 0, 9)))
-        .contains("one writer a version");
+        .contains("one writer per version");
   }
 
   /** Histories of a correct multi-version store pass, and fail once a read is corrupted. */
