@@ -181,7 +181,7 @@ class ReferencePagesTest {
       page.append(
           row(
               "`" + names + "`",
-              argument.hidden()
+              argument.hidden() && argument.description().length == 0
                   ? "Accepted and ignored."
                   : String.join(" ", argument.description())));
     }
