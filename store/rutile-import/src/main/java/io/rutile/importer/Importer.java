@@ -11,6 +11,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
@@ -22,7 +23,6 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.DownloadRequest;
 import io.rutile.proto.importsstpb.DuplicateDetectRequest;
-import io.rutile.proto.importsstpb.KVMeta;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.RawWriteBatch;
 import io.rutile.proto.importsstpb.SSTMeta;
@@ -46,7 +46,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -197,7 +196,12 @@ public final class Importer {
     applies.acquire();
     try (MemoryReservation memory = newReservation()) {
       memory.replace(applyBytes(request));
-      KeyRange keys = keysOf(request).intersection(keysAtLeader(request.getContext()));
+      KeyRange keys;
+      // The snapshot rejects a stale route, so that no gap is recorded for keys that are not
+      // written.
+      try (RegionSnapshot region = snapshot(request.getContext())) {
+        keys = keysOf(request).intersection(new KeyRange(region.startKey(), region.endKey()));
+      }
       LogApply apply =
           new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
       if (keys.isEmpty()) {
@@ -210,34 +214,17 @@ public final class Importer {
     }
   }
 
-  private static List<KVMeta> filesOf(ApplyRequest request) {
-    return request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
-  }
-
   private static KeyRange keysOf(ApplyRequest request) {
-    return filesOf(request).stream()
+    return LogApply.files(request).stream()
         .map(file -> new KeyRange(file.getStartKey().toByteArray(), file.getEndKey().toByteArray()))
         .reduce(KeyRange::span)
         .orElseThrow();
   }
 
-  /**
-   * Returns the region's key range. Rejects a stale route, so that no gap is recorded for keys that
-   * are not written.
-   */
-  private KeyRange keysAtLeader(Context context) {
-    try (RegionSnapshot snapshot =
-        parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER))) {
-      return new KeyRange(snapshot.startKey(), snapshot.endKey());
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
-  }
-
   /** Twice the files' uncompressed length, for the events and the Raft entries built from them. */
   private static long applyBytes(ApplyRequest request) {
     long length =
-        filesOf(request).stream()
+        LogApply.files(request).stream()
             .mapToLong(file ->
                 file.getLength() > 0 ? Math.min(file.getLength(), APPLY_BYTES) : APPLY_BYTES)
             .sum();
@@ -430,10 +417,7 @@ public final class Importer {
   }
 
   private static Error error(Throwable failure) {
-    Throwable cause = failure;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = Async.unwrap(failure);
     return cause instanceof RegionErrorException known
         ? known.error()
         : Error.newBuilder().setMessage("ingest failed: " + cause.getMessage()).build();
@@ -457,9 +441,10 @@ public final class Importer {
     return scans.hasWaiters();
   }
 
-  /** Waits for a leader snapshot of the region, for a duplicate scan. */
+  /** Waits for a leader snapshot of the region. */
   public RegionSnapshot snapshot(Context context) {
-    return parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
+    return Async.join(
+        parts.clock(), parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
   }
 
   /** Scans a {@link #snapshot} for duplicates, and closes it at the end. */

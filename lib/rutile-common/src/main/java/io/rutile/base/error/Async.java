@@ -1,5 +1,6 @@
 package io.rutile.base.error;
 
+import io.rutile.base.clock.Clock;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -72,6 +73,15 @@ public final class Async {
     } catch (RuntimeException | Error e) {
       log(e);
       return false;
+    }
+  }
+
+  /** Like {@link Clock#join}, but throws the stage's own exception if it is unchecked. */
+  public static <T> T join(Clock clock, CompletionStage<T> stage) {
+    try {
+      return clock.join(stage);
+    } catch (CompletionException e) {
+      throw unwrap(e) instanceof RuntimeException cause ? cause : e;
     }
   }
 

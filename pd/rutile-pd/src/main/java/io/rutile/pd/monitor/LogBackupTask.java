@@ -2,6 +2,7 @@ package io.rutile.pd.monitor;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.gap.LogTaskKeys;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.monitor.Finding.Kind;
@@ -20,8 +21,6 @@ import java.util.Optional;
  */
 public record LogBackupTask(
     String name, boolean paused, long startMillis, long checkpointMillis, List<StoreError> errors) {
-  private static final String ROOT = "/tidb/br-stream/";
-  private static final String INFO = ROOT + "info/";
   private static final String LAGGING = "KV:LogBackup:Lagging";
   private static final String GC_PASSED = "KV:LogBackup:GcPassedCheckpoint";
   private static final int DETAILS_MAX = 5;
@@ -30,28 +29,28 @@ public record LogBackupTask(
   public record StoreError(long storeId, String code, String message) {}
 
   public static List<LogBackupTask> readAll(MetaKv meta) {
-    return meta.prefix(INFO).stream().map(info -> read(meta, info)).toList();
+    return meta.prefix(LogTaskKeys.TASKS).stream().map(info -> read(meta, info)).toList();
   }
 
   private static LogBackupTask read(MetaKv meta, KeyValue info) {
-    String name = info.getKey().toStringUtf8().substring(INFO.length());
-    long checkpointMillis = TimeStamp.physicalMillis(checkpoint(meta, name));
-    boolean paused = meta.get(ROOT + "pause/" + name) != null;
+    LogTaskKeys keys = LogTaskKeys.ofInfoKey(info.getKey().toStringUtf8());
+    long checkpointMillis = TimeStamp.physicalMillis(checkpoint(meta, keys));
+    boolean paused = meta.get(keys.pause()) != null;
     List<StoreError> errors =
-        meta.prefix(ROOT + "last-error/" + name + "/").stream()
+        meta.prefix(keys.lastErrorPrefix()).stream()
             .map(LogBackupTask::parseError)
             .filter(error -> paused || error.getHappenAt() > checkpointMillis)
             .map(error ->
                 new StoreError(error.getStoreId(), error.getErrorCode(), error.getErrorMessage()))
             .toList();
-    return new LogBackupTask(name, paused, startMillis(info), checkpointMillis, errors);
+    return new LogBackupTask(keys.name(), paused, startMillis(info), checkpointMillis, errors);
   }
 
   /** The global checkpoint as it was last written to external storage. */
-  private static long checkpoint(MetaKv meta, String name) {
-    byte[] global = meta.get(ROOT + "checkpoint/" + name + "/central_global");
+  private static long checkpoint(MetaKv meta, LogTaskKeys keys) {
+    byte[] global = meta.get(keys.globalCheckpoint());
     long stored =
-        meta.prefix(ROOT + "storage-checkpoint/" + name + "/").stream()
+        meta.prefix(keys.storageCheckpointPrefix()).stream()
             .mapToLong(pair -> MetaKv.number(pair.getValue().toByteArray()))
             .max()
             .orElse(0);

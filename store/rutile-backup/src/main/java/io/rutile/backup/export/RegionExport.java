@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -30,7 +31,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
@@ -130,13 +130,8 @@ final class RegionExport {
     }
     ReadGuard guard =
         request.getReplicaRead() ? new ReadGuard.Replica(readTs, ranges) : ReadGuard.LEADER;
-    try {
-      return task.parts()
-          .clock()
-          .join(task.parts().store().snapshot(RegionContext.of(context), guard));
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
+    return Async.join(
+        task.parts().clock(), task.parts().store().snapshot(RegionContext.of(context), guard));
   }
 
   private void checkLocks(RegionSnapshot snapshot) {

@@ -6,6 +6,7 @@ import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -59,6 +59,10 @@ public final class LogApply {
     this.context = RegionContext.of(request.getContext());
   }
 
+  public static List<KVMeta> files(ApplyRequest request) {
+    return request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
+  }
+
   /**
    * Returns when the region has applied everything.
    *
@@ -66,8 +70,7 @@ public final class LogApply {
    *     write; some changes may have been written then
    */
   public void run() {
-    List<KVMeta> metas =
-        request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
+    List<KVMeta> metas = files(request);
     List<RewriteRule> rules =
         request.getMetasCount() > 0
             ? request.getRewriteRulesList()
@@ -160,10 +163,6 @@ public final class LogApply {
   }
 
   private void await() {
-    try {
-      clock.join(inFlight.remove());
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
+    Async.join(clock, inFlight.remove());
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.backup.log;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -23,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -201,10 +201,6 @@ final class ObservedRegions {
                     .setPeer(peer)
                     .build())
             .withDeadlineNanos(parts.clock().monotonicNanos() + SNAPSHOT_TIMEOUT.toNanos());
-    try {
-      return parts.clock().join(parts.raftKv().snapshot(context, ReadGuard.LEADER));
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
+    return Async.join(parts.clock(), parts.raftKv().snapshot(context, ReadGuard.LEADER));
   }
 }

@@ -62,7 +62,6 @@ import io.rutile.rpc.server.StreamLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -430,11 +429,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     call.complete();
   }
 
-  private static void refuse(ReadyStream<DuplicateDetectResponse> call, Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException wrapped && wrapped.getCause() != null
-            ? wrapped.getCause()
-            : failure;
+  private static void refuse(ReadyStream<DuplicateDetectResponse> call, Throwable cause) {
     if (cause instanceof RegionErrorException region) {
       call.send(DuplicateDetectResponse.newBuilder().setRegionError(region.error()).build());
       call.complete();
