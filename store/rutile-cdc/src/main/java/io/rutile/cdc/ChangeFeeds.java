@@ -341,7 +341,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       return;
     }
     KeyRange range = gap.range();
-    Error error = CdcErrors.missedChanges(gap.describe());
+    Error error = CdcErrors.missedChanges(gap.describeStart());
     for (Region region : now.parts.store().overlapping(range.start(), range.end())) {
       overlapping(region.getId(), range)
           .filter(Subscription::isWatch)

@@ -135,7 +135,8 @@ final class HistoryCheck {
           .filter(gap -> misses(waiter, gap))
           .findFirst()
           .ifPresentOrElse(
-              gap -> subscription.end(CdcErrors.missedChanges(gap.describe())), waiter.onPassed());
+              gap -> subscription.end(CdcErrors.missedChanges(gap.describeStart())),
+              waiter.onPassed());
       return;
     }
     LOG.atWarn()

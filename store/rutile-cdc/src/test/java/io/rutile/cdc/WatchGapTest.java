@@ -38,7 +38,9 @@ class WatchGapTest {
     Client beside = watch("c", "d", 10);
     Client changefeed = cdc.subscribe(10).read();
     cdc.feeds.onGap(GAP);
-    assertThat(covering.read().errors).containsExactly(CdcErrors.missedChanges(GAP.describe()));
+    assertThat(covering.read().errors)
+        .containsExactly(CdcErrors.missedChanges(GAP.describeStart()));
+    assertThat(covering.errors.toString()).contains("a range deletion at or after");
     assertRunning(beside);
     assertRunning(changefeed);
   }
@@ -48,7 +50,7 @@ class WatchGapTest {
     cdc.gaps.add(GAP);
     for (long checkpointTs : new long[] {0, 19}) {
       Client resumed = watch("a", "z", checkpointTs);
-      assertThat(resumed.errors).containsExactly(CdcErrors.missedChanges(GAP.describe()));
+      assertThat(resumed.errors).containsExactly(CdcErrors.missedChanges(GAP.describeStart()));
       assertThat(resumed.types()).doesNotContain(LogType.INITIALIZED);
     }
     assertRunning(watch("a", "z", 20));

@@ -21,6 +21,7 @@ import io.rutile.proto.importsstpb.SwitchModeRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;
+import io.rutile.proto.logbackuppb.FlushNowRequest;
 import io.rutile.proto.logbackuppb.GetLastFlushTSOfRegionRequest;
 import io.rutile.proto.logbackuppb.LogBackupGrpc;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
@@ -132,6 +133,16 @@ public final class BulkClient {
                 .getLastFlushTSOfRegion(
                     GetLastFlushTSOfRegionRequest.newBuilder().addAllRegions(regions).build())
                 .getCheckpointsList());
+  }
+
+  /** Makes a store flush its log backup, and waits until that has succeeded or failed. */
+  public void flushLog(long storeId) {
+    call(
+        storeId,
+        channel ->
+            LogBackupGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(CHECKPOINT_SECONDS, TimeUnit.SECONDS)
+                .flushNow(FlushNowRequest.getDefaultInstance()));
   }
 
   /** Returns the API version of a store's data. */

@@ -11,17 +11,17 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The stored form of a {@link LogGap}. A store writes the record twice: before the change, with an
- * end ts far enough ahead to cover a crash during the change, and afterwards with the actual end
- * ts.
+ * The stored form of a {@link LogGap}. A store writes the record before the change, and again with
+ * the actual end ts afterwards. In between, the end ts is that of a lease which the store renews,
+ * so that the gap also ends if the store stops.
  *
- * @param id a timestamp that identifies the gap; the same in both writes
+ * @param id a timestamp that identifies the gap; the same in all versions of the record
  */
 public record GapRecord(long id, LogGap gap, boolean finished) {
   /**
@@ -33,8 +33,10 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   /** The key prefix in PD for gaps that have not been copied to a log backup yet. */
   public static final String PENDING = "/rutile/log-backup/gaps/";
 
-  /** Matches the time that clients wait for an ingest. */
-  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
+  public static final Duration LEASE = Duration.ofSeconds(30);
+
+  /** The longest lease in any release. */
+  private static final Duration LEASE_MAX = Duration.ofMinutes(10);
 
   /** A longer range bound is shortened, in the direction that widens the range. */
   private static final int BOUND_BYTES_MAX = 128;
@@ -67,29 +69,64 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
             ? Bytes.prefixEnd(shortened(range.end()))
             : range.end();
     return new GapRecord(
-        id, new LogGap(kind, beginTs, timeoutAfter(id), new KeyRange(start, end)), false);
+        id, new LogGap(kind, beginTs, plus(id, LEASE), new KeyRange(start, end)), false);
   }
 
   private static byte[] shortened(byte[] bound) {
     return Arrays.copyOf(bound, Math.min(bound.length, BOUND_BYTES_MAX));
   }
 
-  private static long timeoutAfter(long timestamp) {
-    return timestamp + TimeStamp.compose(WRITE_TIMEOUT.toMillis(), 0);
+  /** Stands in for a corrupt record, which may have been any change of any keys. */
+  public static GapRecord unreadable(long id) {
+    return new GapRecord(id, new LogGap(Kind.UNKNOWN, 0, plus(id, LEASE_MAX), KeyRange.ALL), true);
+  }
+
+  private static long plus(long timestamp, Duration duration) {
+    return timestamp + TimeStamp.compose(duration.toMillis(), 0);
+  }
+
+  /**
+   * Returns the record for a log backup that had reached this checkpoint before the change began.
+   *
+   * <p>A change that erases history begins right after the checkpoint. It may erase versions that
+   * were not logged yet, and the locks or the primary key of a committed transaction. But every
+   * transaction up to the checkpoint was already in the log with all its keys, so no change of the
+   * cluster can affect a restore up to there.
+   */
+  public GapRecord forCheckpoint(long checkpoint) {
+    return gap.kind().erasesHistory()
+        ? with(Math.min(gap.beginTs(), checkpoint + 1), gap.endTs(), finished)
+        : this;
+  }
+
+  public GapRecord renewedAt(long timestamp) {
+    return with(gap.beginTs(), plus(timestamp, LEASE), false);
   }
 
   public GapRecord finishedAt(long timestamp) {
-    return new GapRecord(id, new LogGap(gap.kind(), gap.beginTs(), timestamp, gap.range()), true);
+    return with(gap.beginTs(), timestamp, true);
   }
 
-  /** Whether the record will not change any more. */
+  /** Combines two versions of one record, in any order. */
+  public GapRecord merge(GapRecord other) {
+    boolean isLater = finished == other.finished ? gap.endTs() > other.gap.endTs() : finished;
+    GapRecord later = isLater ? this : other;
+    return later.with(
+        Math.min(gap.beginTs(), other.gap.beginTs()), later.gap.endTs(), later.finished);
+  }
+
+  private GapRecord with(long beginTs, long endTs, boolean isFinished) {
+    return new GapRecord(id, new LogGap(gap.kind(), beginTs, endTs, gap.range()), isFinished);
+  }
+
+  /** Whether the change has finished, or its lease has expired. */
   public boolean isSettled(long nowTs) {
     return finished || gap.endTs() < nowTs;
   }
 
-  /** Returns the larger end ts of the record's two versions, unfinished and finished. */
+  /** An upper bound on the end ts of this and all earlier versions of the record. */
   public long latestEndTs() {
-    return Math.max(gap.endTs(), timeoutAfter(id));
+    return Math.max(plus(gap.endTs(), LEASE), plus(id, LEASE_MAX));
   }
 
   /** Returns the record's key in PD, under {@link #HISTORY} or {@link #PENDING}. */
@@ -105,7 +142,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
     Kind known =
         switch (gap.kind()) {
           case INGEST, LOG_RESTORE, DELETE_RANGE -> gap.kind();
-          case UNSAFE_RECOVERY, LATE_COMMIT, DROPPED_TABLE -> Kind.DELETE_RANGE;
+          case UNSAFE_RECOVERY, LATE_COMMIT, DROPPED_TABLE, UNKNOWN -> Kind.DELETE_RANGE;
         };
     return new Json(
         id,
@@ -126,7 +163,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
   public static List<GapRecord> decode(byte[] json, String source) {
     try {
       return Arrays.stream(JSON.readValue(json, Json[].class)).map(GapRecord::of).toList();
-    } catch (JacksonException | IllegalArgumentException e) {
+    } catch (RuntimeException e) { // malformed JSON or hex, or a missing field
       throw new CorruptionException(
           "KV:LogBackup:Corrupted", source + " is corrupt: " + e.getMessage());
     }
@@ -137,7 +174,7 @@ public record GapRecord(long id, LogGap gap, boolean finished) {
         Arrays.stream(Kind.values())
             .filter(one -> one.name().equals(json.cause()))
             .findFirst()
-            .orElse(json.kind());
+            .orElse(Objects.requireNonNull(json.kind(), "no kind"));
     KeyRange range = new KeyRange(HEX.parseHex(json.startKey()), HEX.parseHex(json.endKey()));
     return new GapRecord(
         json.id(), new LogGap(kind, json.beginTs(), json.endTs(), range), json.finished());

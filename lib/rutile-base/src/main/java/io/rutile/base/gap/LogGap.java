@@ -20,7 +20,8 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     UNSAFE_RECOVERY("an unsafe recovery"),
     LATE_COMMIT("a commit below the resolved ts"),
     /** Backups ignore this kind, because no schema refers to the table's rows any more. */
-    DROPPED_TABLE("the destruction of a dropped table");
+    DROPPED_TABLE("the destruction of a dropped table"),
+    UNKNOWN("a change whose record in PD is corrupt");
 
     private final String description;
 
@@ -30,7 +31,7 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
 
     /** Whether it removes committed versions, which a later scan then cannot find. */
     public boolean erasesHistory() {
-      return this == DELETE_RANGE || this == UNSAFE_RECOVERY;
+      return this == DELETE_RANGE || this == UNSAFE_RECOVERY || this == UNKNOWN;
     }
   }
 
@@ -48,6 +49,11 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
   /** Describes the change and its time range, as a noun phrase for use in messages. */
   public String describe() {
     return kind.description + " between " + time(beginTs) + " and " + time(endTs);
+  }
+
+  /** Like {@link #describe}, for a change that may still be in flight. */
+  public String describeStart() {
+    return kind.description + " at or after " + time(beginTs);
   }
 
   private static Instant time(long timestamp) {

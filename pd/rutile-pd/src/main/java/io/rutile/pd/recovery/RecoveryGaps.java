@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
+import io.rutile.base.gap.LogTaskKeys;
 import io.rutile.meta.MetaKv;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import io.rutile.proto.etcdserverpb.TxnRequest;
@@ -13,24 +14,21 @@ import java.util.function.LongSupplier;
 
 /**
  * Records, for backups and watches, that a range may have lost committed writes. The lost stores
- * can no longer commit, so the gap ends when it is recorded. For a log backup it begins at the
- * checkpoint, since those stores may not have flushed anything later. Blocks. Stateless.
+ * can no longer commit, so the gap ends when it is recorded. Blocks. Stateless.
  *
  * @param timestamps allocates a timestamp on each call
  */
 public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
-  private static final String TASKS = "/tidb/br-stream/info/";
-  private static final String CHECKPOINTS = "/tidb/br-stream/checkpoint/";
-
   /**
    * @param range the range, in encoded keys
    */
   public void record(KeyRange range) {
     long now = timestamps.getAsLong();
-    List<Long> checkpoints = meta.prefix(TASKS).stream().map(this::checkpoint).toList();
-    long beginTs = checkpoints.stream().map(checkpoint -> checkpoint + 1).reduce(now, Math::min);
+    List<Long> checkpoints = meta.prefix(LogTaskKeys.TASKS).stream().map(this::checkpoint).toList();
     GapRecord record =
-        GapRecord.begun(now, LogGap.Kind.UNSAFE_RECOVERY, beginTs, range).finishedAt(now);
+        GapRecord.begun(now, LogGap.Kind.UNSAFE_RECOVERY, now, range)
+            .forCheckpoint(checkpoints.stream().reduce(now, Math::min))
+            .finishedAt(now);
     byte[] value = GapRecord.encode(List.of(record));
     TxnRequest.Builder txn =
         TxnRequest.newBuilder().addSuccess(MetaKv.putOp(record.key(GapRecord.HISTORY), value));
@@ -45,8 +43,8 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
    * returns the task's start ts.
    */
   private long checkpoint(KeyValue task) {
-    String name = task.getKey().toStringUtf8().substring(TASKS.length());
-    byte[] stored = meta.get(CHECKPOINTS + name + "/central_global");
+    byte[] stored =
+        meta.get(LogTaskKeys.ofInfoKey(task.getKey().toStringUtf8()).globalCheckpoint());
     return stored == null ? startTs(task) : MetaKv.number(stored);
   }
 

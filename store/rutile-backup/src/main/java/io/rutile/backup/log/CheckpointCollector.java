@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ final class CheckpointCollector {
 
   private final LogCluster cluster;
   private final CheckpointSpans spans;
+  private final Set<Long> stores = new TreeSet<>();
   private final Set<Long> unreachable = new HashSet<>();
   private long slowestCheckpoint = Long.MAX_VALUE;
   private String slowest = "";
@@ -83,6 +85,7 @@ final class CheckpointCollector {
       obstacle = "store " + storeId + " does not report its checkpoints: " + e.getMessage();
       return;
     }
+    stores.add(storeId);
     for (RegionCheckpoint answer : answers) {
       Region region = regions.get(answer.getRegion());
       if (region == null || answer.hasErr()) {
@@ -101,6 +104,11 @@ final class CheckpointCollector {
         slowest = "region " + region.getId() + " on store " + storeId + " is furthest behind";
       }
     }
+  }
+
+  /** The stores that have responded. */
+  Set<Long> stores() {
+    return stores;
   }
 
   /** What most likely holds the global checkpoint back. */

@@ -7,14 +7,17 @@ import io.rutile.backup.log.TaskBoard.Edit;
 import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
@@ -29,6 +32,8 @@ public record GapBoard(TaskBoard board) {
 
   /** Half of etcd's limit on the operations of a transaction. */
   private static final int DELETES_MAX = 64;
+
+  private static final Pattern ID = Pattern.compile("\\p{XDigit}{16}");
 
   private record Stored(String key, ByteString value, GapRecord record) {}
 
@@ -47,22 +52,45 @@ public record GapBoard(TaskBoard board) {
     List<Stored> found = new ArrayList<>();
     board
         .get(prefix)
-        .forEach((key, value) ->
-            found.add(
-                new Stored(key, value, GapRecord.decode(value.toByteArray(), key).getFirst())));
+        .forEach((key, value) -> {
+          String id = key.substring(key.lastIndexOf('/') + 1);
+          if (ID.matcher(id).matches()) {
+            found.add(new Stored(key, value, decode(HexFormat.fromHexDigitsToLong(id), value)));
+          }
+        });
     return found;
+  }
+
+  /**
+   * A corrupt record counts as the widest gap that it may have been, so that it blocks nothing
+   * later.
+   */
+  private static GapRecord decode(long id, ByteString value) {
+    try {
+      List<GapRecord> records = GapRecord.decode(value.toByteArray(), "a gap record");
+      return records.size() == 1 ? records.getFirst() : GapRecord.unreadable(id);
+    } catch (CorruptionException e) {
+      return GapRecord.unreadable(id);
+    }
   }
 
   /** Adds a record to the history, or replaces its earlier version. */
   void put(GapRecord record, boolean pending) {
-    Edit history = edit(GapRecord.HISTORY, record);
-    board.commit(
-        List.of(), pending ? List.of(history, edit(GapRecord.PENDING, record)) : List.of(history));
+    board.commit(List.of(), edits(record, pending));
   }
 
-  /** Records a gap that affects only the log backup, without adding it to the history. */
-  void putPending(GapRecord record) {
-    board.commit(List.of(), List.of(edit(GapRecord.PENDING, record)));
+  /** Like {@link #put}, unless the record has been finished, even concurrently. */
+  void renew(GapRecord record, boolean pending) {
+    for (Stored stored : read(record.key(GapRecord.HISTORY))) {
+      if (!stored.record().finished()) {
+        board.commit(List.of(new Condition(stored.key(), stored.value())), edits(record, pending));
+      }
+    }
+  }
+
+  private static List<Edit> edits(GapRecord record, boolean pending) {
+    Edit history = edit(GapRecord.HISTORY, record);
+    return pending ? List.of(history, edit(GapRecord.PENDING, record)) : List.of(history);
   }
 
   private static Edit edit(String prefix, GapRecord record) {
@@ -106,12 +134,12 @@ public record GapBoard(TaskBoard board) {
         range);
   }
 
-  /** Copies the pending records to the log, and removes those that will not change any more. */
+  /** Copies the pending records to the log, and removes those that are settled. */
   void moveTo(ObjectStorage storage, LongSupplier timestamps) {
     List<Stored> pending = read(GapRecord.PENDING);
     if (!pending.isEmpty()) {
       long now = timestamps.getAsLong();
-      write(storage, pending, now);
+      write(storage, pending.stream().map(Stored::record).toList(), now);
       pending.stream()
           .filter(one -> one.record().isSettled(now))
           .gather(Gatherers.windowFixed(DELETES_MAX))
@@ -124,19 +152,19 @@ public record GapBoard(TaskBoard board) {
    * task existed were not recorded as pending.
    */
   void copyHistory(ObjectStorage storage, long startTs, LongSupplier timestamps) {
-    List<Stored> missed =
+    List<GapRecord> missed =
         read(GapRecord.HISTORY).stream()
-            .filter(one -> one.record().gap().endTs() > startTs)
-            .filter(one -> one.record().gap().kind() != LogGap.Kind.DROPPED_TABLE)
+            .map(one -> one.record().forCheckpoint(startTs))
+            .filter(record -> record.gap().endTs() > startTs)
+            .filter(record -> record.gap().kind() != LogGap.Kind.DROPPED_TABLE)
             .toList();
     if (!missed.isEmpty()) {
       write(storage, missed, timestamps.getAsLong());
     }
   }
 
-  private static void write(ObjectStorage storage, List<Stored> records, long now) {
-    storage.write(
-        LogLayout.gapFile(now), GapRecord.encode(records.stream().map(Stored::record).toList()));
+  private static void write(ObjectStorage storage, List<GapRecord> records, long now) {
+    storage.write(LogLayout.gapFile(now), GapRecord.encode(records));
   }
 
   /** Returns false, and changes nothing, if any of the records has changed. */

@@ -2,20 +2,9 @@ package io.rutile.backup.log;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.storage.KeyCodec;
-import io.rutile.base.error.CorruptionException;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
-import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineException;
-import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.api.EngineReader;
-import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionErrors;
-import io.rutile.txn.concurrency.ConcurrencyManager;
-import io.rutile.txn.record.Lock;
-import io.rutile.txn.record.LockCodec;
-import io.rutile.txn.record.LockType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -23,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -39,19 +28,21 @@ import org.slf4j.LoggerFactory;
  * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log
  * before it publishes a checkpoint. So even after a crash or leader change, a checkpoint cannot
  * pass a write whose gap is not in the log. Tasks are read from PD each time, because the store's
- * own view may be seconds old. Thread-safe.
+ * own view may be seconds old. They are read after the record is in PD's history, so a task that
+ * starts later finds it there. {@link GapRecord#forCheckpoint} says where a gap begins.
+ * Thread-safe.
  */
 public final class GapRecorder implements UnloggedWrites {
   private static final Logger LOG = LoggerFactory.getLogger(GapRecorder.class);
 
   private static final int WRITES_PER_COMPACTION = 32;
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Duration RENEWAL_INTERVAL = GapRecord.LEASE.dividedBy(6);
 
   private final LogTasks tasks;
   private final GapBoard gaps;
   private final LogCluster cluster;
-  private final EngineReader engine;
-  private final ConcurrencyManager concurrency;
+  private final LogCatchUp catchUp;
   private final Clock clock;
   private final Executor executor;
   private final Consumer<LogGap> onRecorded;
@@ -65,21 +56,16 @@ public final class GapRecorder implements UnloggedWrites {
 
   private record Late(KeyRange range, long commitTs) {}
 
-  /**
-   * @param pending whether it was recorded as pending for a log backup
-   */
-  private record Begun(GapRecord record, boolean pending) {}
+  private record Begun(GapRecord record, AtomicBoolean ended) {}
 
   /**
    * @param executor runs tasks that block on PD
-   * @param onRecorded called with each of this store's gaps once PD has it, and before its write
-   *     starts
+   * @param onRecorded called with each of this store's gaps once PD has it: before its write
+   *     starts, and again when the write has ended
    */
   public GapRecorder(
       TaskBoard board,
       LogCluster cluster,
-      EngineReader engine,
-      ConcurrencyManager concurrency,
       Clock clock,
       Executor executor,
       Consumer<LogGap> onRecorded) {
@@ -87,8 +73,7 @@ public final class GapRecorder implements UnloggedWrites {
     this.tasks = new LogTasks(board);
     this.gaps = new GapBoard(board);
     this.cluster = cluster;
-    this.engine = engine;
-    this.concurrency = concurrency;
+    this.catchUp = new LogCatchUp(tasks, cluster, clock, executor);
     this.clock = clock;
     this.executor = executor;
   }
@@ -113,81 +98,69 @@ public final class GapRecorder implements UnloggedWrites {
     }
   }
 
+  /** If this fails after PD has the record, the gap ends with its lease. */
   private Begun begin(LogGap.Kind kind, KeyRange range) {
     try {
       long now = cluster.timestamp();
-      long beginTs = kind == LogGap.Kind.DELETE_RANGE ? oldestOpenCommitTs(range, now) : now;
-      GapRecord record = GapRecord.begun(now, kind, beginTs, range);
-      boolean pending = concernsTask(record.gap());
-      gaps.put(record, pending);
+      GapRecord record = GapRecord.begun(now, kind, now, range);
+      gaps.put(record, false);
+      List<LogTask> affected = affectedTasks(record);
+      if (!affected.isEmpty()) {
+        long checkpoint = kind.erasesHistory() ? checkpointAfterCatchUp(affected) : now;
+        record = record.forCheckpoint(checkpoint).renewedAt(cluster.timestamp());
+        gaps.put(record, true);
+      }
       onRecorded.accept(record.gap());
-      return new Begun(record, pending);
+      Begun begun = new Begun(record, new AtomicBoolean());
+      executor.execute(() -> renewUntilEnded(begun));
+      return begun;
     } catch (RuntimeException e) {
       throw RegionErrors.serverIsBusy("failed to notify log backup through PD: " + e.getMessage());
     }
   }
 
-  /**
-   * A range deletion also erases locks. Their transactions may already have committed, in which
-   * case the log would have only their other keys. So this checks for locks in the same way as a
-   * read at {@code now}, which guarantees that any transaction that it misses commits after {@code
-   * now}.
-   */
-  private long oldestOpenCommitTs(KeyRange range, long now) {
-    LongAccumulator oldest = new LongAccumulator(Math::min, now);
-    Consumer<Lock> erased =
-        lock -> {
-          if (lock.type() == LockType.PUT || lock.type() == LockType.DELETE) {
-            oldest.accumulate(lock.startTs() + 1);
-          }
-        };
-    concurrency.raiseMaxTs(now);
-    concurrency.checkRange(range.start(), range.end(), (_, lock) -> erased.accept(lock));
-    try (EngineIterator locks =
-        engine.iterator(
-            Cf.LOCK,
-            KeyCodec.dataKey(range.start()),
-            KeyCodec.dataEndKey(range.end()),
-            ReadOptions.DEFAULT.withFillCache(false))) {
-      for (locks.seekToFirst(); locks.valid(); locks.next()) {
-        try {
-          if (LockCodec.decode(locks.value()) instanceof Lock lock) {
-            erased.accept(lock);
-          }
-        } catch (CorruptionException e) {
-          // RawKV data of API V1 may be written to any column family.
-        }
+  private long checkpointAfterCatchUp(List<LogTask> affected) {
+    affected.stream().filter(task -> task.state() == LogTask.State.RUNNING).forEach(catchUp::run);
+    return affected.stream()
+        .mapToLong(task -> tasks.reload(task).orElse(task).resumeTs())
+        .min()
+        .orElseThrow();
+  }
+
+  private void renewUntilEnded(Begun begun) {
+    GapRecord record = begun.record();
+    while (clock.awaitMonotonic(clock.monotonicNanos() + RENEWAL_INTERVAL.toNanos())
+        && !begun.ended().get()) {
+      try {
+        gaps.renew(record.renewedAt(cluster.timestamp()), !affectedTasks(record).isEmpty());
+      } catch (RuntimeException e) {
+        LOG.atWarn()
+            .addKeyValue("kind", record.gap().kind())
+            .addKeyValue("err", e.getMessage())
+            .log("failed to renew the record of a write that bypasses log backup");
       }
-    } catch (EngineException e) {
-      if (!EngineException.isCorruption(e)) {
-        throw e;
-      }
-      return 0; // a corrupt file may hide any lock, but must not prevent its own deletion
     }
-    return oldest.get();
   }
 
   /**
    * Records the end of the write. This also runs after a failure, because a write with an
    * undetermined outcome may have been applied. Only a peer that is no longer the leader reports
-   * that outcome, and the next leader settles the write before it serves a read. An open gap blocks
-   * every watch on its keys, so a failure to record the end is retried in the background.
+   * that outcome, and the next leader settles the write before it serves a read. The lease may have
+   * expired during the write, so this ends any watch that has started since, and retries until PD
+   * has the actual end.
    */
   private void finish(Begun begun) {
-    if (!tryFinish(begun, false)) {
-      retry(() -> tryFinish(begun, true));
+    GapRecord record = begun.record();
+    begun.ended().set(true);
+    onRecorded.accept(record.gap());
+    if (!tryFinish(record)) {
+      retry(() -> tryFinish(record));
     }
   }
 
-  private boolean tryFinish(Begun begun, boolean retrying) {
-    GapRecord record = begun.record();
+  private boolean tryFinish(GapRecord record) {
     try {
-      long now = cluster.timestamp();
-      // A retry must not reopen a gap that has timed out meanwhile.
-      if (!retrying || !record.isSettled(now)) {
-        // A task that started during the write needs the gap too.
-        put(record.finishedAt(now), begun.pending());
-      }
+      put(record.finishedAt(cluster.timestamp()));
       return true;
     } catch (RuntimeException e) {
       LOG.atWarn()
@@ -212,17 +185,18 @@ public final class GapRecorder implements UnloggedWrites {
     }
   }
 
-  private void put(GapRecord finished, boolean pending) {
-    gaps.put(finished, pending || concernsTask(finished.gap()));
+  private void put(GapRecord finished) {
+    gaps.put(finished, !affectedTasks(finished).isEmpty());
     if (writes.getAndIncrement() % WRITES_PER_COMPACTION == 0) {
       gaps.compact(cluster::timestamp);
     }
   }
 
-  private boolean concernsTask(LogGap gap) {
-    return gap.kind() != LogGap.Kind.DROPPED_TABLE
-        && tasks.all().stream()
-            .anyMatch(task -> task.overlaps(gap.range().start(), gap.range().end()));
+  private List<LogTask> affectedTasks(GapRecord record) {
+    KeyRange range = record.gap().range();
+    return record.gap().kind() == LogGap.Kind.DROPPED_TABLE
+        ? List.of()
+        : tasks.all().stream().filter(task -> task.overlaps(range.start(), range.end())).toList();
   }
 
   @Override
@@ -250,7 +224,7 @@ public final class GapRecorder implements UnloggedWrites {
       GapRecord record =
           GapRecord.begun(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
               .finishedAt(now);
-      put(record, false);
+      put(record);
       onRecorded.accept(record.gap());
       return late.compareAndSet(commits, null);
     } catch (RuntimeException e) {

@@ -4,11 +4,8 @@ import io.rutile.backup.log.RegionLog.Observation;
 import io.rutile.backup.log.RegionLog.Rescan;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.base.codec.storage.KeyCodec;
-import io.rutile.base.gap.GapRecord;
-import io.rutile.base.gap.LogGap;
 import io.rutile.base.text.Texts;
 import io.rutile.engine.api.Cf;
-import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.scan.Change;
@@ -102,37 +99,7 @@ final class InitialScanner {
       }
     }
     if (checkSafePoint(oldestStart)) {
-      recordErasedChanges(finished, oldestStart);
       finished.forEach(Observation::onScanned);
-    }
-  }
-
-  /**
-   * A range deletion or an unsafe recovery may have erased changes before a scan could log them. In
-   * that case, the gap is extended back to the checkpoint that the scan started from.
-   */
-  private void recordErasedChanges(List<Observation> scans, long oldestStart) {
-    if (scans.isEmpty()) {
-      return;
-    }
-    GapBoard gaps = new GapBoard(context.parts.board());
-    for (LogGap gap : gaps.since(oldestStart)) {
-      if (!gap.kind().erasesHistory()) {
-        continue;
-      }
-      long since = Long.MAX_VALUE;
-      for (Observation scan : scans) {
-        Region region = scan.log().region();
-        if (gap.overlaps(region.getStartKey().toByteArray(), region.getEndKey().toByteArray())) {
-          since = Math.min(since, scan.log().checkpoint());
-        }
-      }
-      if (since < gap.endTs()) {
-        long now = context.cluster.timestamp();
-        gaps.putPending(
-            GapRecord.begun(now, gap.kind(), since + 1, gap.range())
-                .finishedAt(Math.min(gap.endTs(), now)));
-      }
     }
   }
 

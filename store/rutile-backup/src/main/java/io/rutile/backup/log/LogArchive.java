@@ -123,7 +123,7 @@ public final class LogArchive {
     Map<Long, GapRecord> records = new TreeMap<>();
     for (String file : storage.list(LogLayout.GAPS)) {
       for (GapRecord record : GapRecord.decode(storage.read(file), file)) {
-        records.merge(record.id(), record, (one, other) -> one.finished() ? one : other);
+        records.merge(record.id(), record, GapRecord::merge);
       }
     }
     return records.values().stream()

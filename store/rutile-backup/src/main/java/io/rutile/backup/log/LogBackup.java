@@ -18,8 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
    *
    * @param executor gives each of a few long-running jobs its own thread
    * @param onObserve runs when the store starts to need the resolved ts
+   * @param resolveNow advances the resolved ts of all regions once
    */
   public record Parts(
       long storeId,
@@ -48,7 +51,8 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
       StorageOpener storages,
       Clock clock,
       Executor executor,
-      Runnable onObserve) {}
+      Runnable onObserve,
+      Supplier<CompletionStage<Void>> resolveNow) {}
 
   private final Map<Long, Region> led = new TreeMap<>();
   private final FlushSignals signals = new FlushSignals();
@@ -106,9 +110,21 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return LogMemory.quotaBytes(settings.bytesMax());
   }
 
-  /** Requests a flush. The stage completes with the error, or with an empty string on success. */
+  /**
+   * Advances the resolved ts and requests a flush. The stage completes with the error, or with an
+   * empty string on success.
+   */
   public CompletableFuture<String> flushNow() {
-    return signals.request();
+    TaskContext context = current;
+    return context == null
+        ? signals.request()
+        : context
+            .parts
+            .resolveNow()
+            .get()
+            .handle((_, _) -> signals)
+            .thenCompose(FlushSignals::request)
+            .toCompletableFuture();
   }
 
   /** The task that runs here; empty for none. */

@@ -36,6 +36,11 @@ public interface LogCluster {
   List<RegionCheckpoint> checkpoints(long storeId, List<RegionIdentity> regions);
 
   /**
+   * Calls {@link LogBackup#flushNow} on a store, and waits until the flush has succeeded or failed.
+   */
+  void flush(long storeId);
+
+  /**
    * Resolves the transaction's locks in the region of this lock, if it has ended or expired.
    *
    * @return false when the transaction is still alive

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.gap.LogTaskKeys;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import java.util.List;
@@ -58,6 +59,10 @@ public record LogTask(
   /** Whether an error only reports the cause of a lag, as opposed to a failure. */
   public static boolean isStall(StreamBackupError error) {
     return error.getErrorCode().equals(STALL_CODE);
+  }
+
+  LogTaskKeys keys() {
+    return new LogTaskKeys(name());
   }
 
   boolean isSameTask(LogTask other) {

@@ -12,6 +12,7 @@ import io.rutile.backup.log.TaskBoard.Edit;
 import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.gap.LogTaskKeys;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import java.nio.ByteBuffer;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
@@ -32,18 +32,14 @@ import tools.jackson.databind.json.JsonMapper;
  * of the next task. Stateless.
  */
 record LogTasks(TaskBoard board) {
-  private static final String ROOT = "/tidb/br-stream/";
-  private static final String INFO = ROOT + "info/";
-  private static final String PAUSE = ROOT + "pause/";
-  private static final String RANGES = ROOT + "ranges/";
-  private static final String CHECKPOINT = ROOT + "checkpoint/";
-  private static final String STORAGE_CHECKPOINT = ROOT + "storage-checkpoint/";
-  private static final String LAST_ERROR = ROOT + "last-error/";
   private static final String SEVERITY_ERROR = "ERROR";
+  private static final int RAISE_ATTEMPTS = 5;
 
   List<LogTask> all() {
-    SortedMap<String, ByteString> pairs = board.get(ROOT);
-    return under(pairs, INFO).values().stream().map(info -> task(pairs, info)).toList();
+    SortedMap<String, ByteString> pairs = board.get(LogTaskKeys.ROOT);
+    return under(pairs, LogTaskKeys.TASKS).values().stream()
+        .map(info -> task(pairs, info))
+        .toList();
   }
 
   /** The current state of a task; empty once it has been stopped. */
@@ -53,30 +49,30 @@ record LogTasks(TaskBoard board) {
 
   private static LogTask task(SortedMap<String, ByteString> pairs, ByteString encodedInfo) {
     StreamBackupTaskInfo info = parse(StreamBackupTaskInfo.parser(), encodedInfo);
-    String name = info.getName();
+    LogTaskKeys keys = new LogTaskKeys(info.getName());
     List<KeyRange> ranges = new ArrayList<>();
-    under(pairs, RANGES + name + "/")
+    under(pairs, keys.rangePrefix())
         .forEach((start, end) ->
             ranges.add(
                 new KeyRange(
                     KeyCodec.encodeBound(start.getBytes(ISO_8859_1)),
                     KeyCodec.encodeBound(end.toByteArray()))));
-    ByteString global = pairs.get(globalCheckpointKey(name));
+    ByteString global = pairs.get(keys.globalCheckpoint());
     long globalCheckpoint = global == null ? 0 : decode(global);
     long storageCheckpoint =
-        under(pairs, STORAGE_CHECKPOINT + name + "/").values().stream()
+        under(pairs, keys.storageCheckpointPrefix()).values().stream()
             .mapToLong(LogTasks::decode)
             .max()
             .orElse(0);
     List<StreamBackupError> errors =
-        under(pairs, LAST_ERROR + name + "/").values().stream()
+        under(pairs, keys.lastErrorPrefix()).values().stream()
             .map(error -> parse(StreamBackupError.parser(), error))
             .toList();
     return new LogTask(
         info,
         encodedInfo,
         List.copyOf(ranges),
-        state(pairs.get(PAUSE + name), errors),
+        state(pairs.get(keys.pause()), errors),
         globalCheckpoint,
         // Stores of earlier releases put their own checkpoints there, which may be ahead.
         Math.min(storageCheckpoint, globalCheckpoint),
@@ -115,24 +111,29 @@ record LogTasks(TaskBoard board) {
 
   /** Creates a task that logs all keys, unless one of that name exists. */
   void create(StreamBackupTaskInfo info) {
-    String name = info.getName();
+    LogTaskKeys keys = new LogTaskKeys(info.getName());
     board.commit(
-        List.of(new Condition(INFO + name, null)),
+        List.of(new Condition(keys.info(), null)),
         List.of(
-            new Delete(PAUSE + name),
-            new DeletePrefix(CHECKPOINT + name + "/"),
-            new DeletePrefix(STORAGE_CHECKPOINT + name + "/"),
-            new DeletePrefix(LAST_ERROR + name + "/"),
-            new Put(RANGES + name + "/", ByteString.EMPTY),
-            new Put(INFO + name, info.toByteString())));
+            new Delete(keys.pause()),
+            new DeletePrefix(keys.checkpointPrefix()),
+            new DeletePrefix(keys.storageCheckpointPrefix()),
+            new DeletePrefix(keys.lastErrorPrefix()),
+            new Put(keys.rangePrefix(), ByteString.EMPTY),
+            new Put(keys.info(), info.toByteString())));
   }
 
   void delete(LogTask task) {
-    List<Edit> edits = new ArrayList<>();
-    Stream.of(INFO, PAUSE).forEach(kind -> edits.add(new Delete(kind + task.name())));
-    Stream.of(RANGES, CHECKPOINT, STORAGE_CHECKPOINT, LAST_ERROR)
-        .forEach(kind -> edits.add(new DeletePrefix(kind + task.name() + "/")));
-    board.commit(List.of(exists(task)), edits);
+    LogTaskKeys keys = task.keys();
+    board.commit(
+        List.of(exists(task)),
+        List.of(
+            new Delete(keys.info()),
+            new Delete(keys.pause()),
+            new DeletePrefix(keys.rangePrefix()),
+            new DeletePrefix(keys.checkpointPrefix()),
+            new DeletePrefix(keys.storageCheckpointPrefix()),
+            new DeletePrefix(keys.lastErrorPrefix())));
   }
 
   /**
@@ -140,13 +141,27 @@ record LogTasks(TaskBoard board) {
    * the global checkpoint since {@code task} was read, so it never goes backwards.
    */
   boolean advance(LogTask task, long storeId, long checkpoint) {
-    String key = globalCheckpointKey(task.name());
+    Put stored = new Put(task.keys().storageCheckpointPrefix() + storeId, encode(checkpoint));
+    return tryRaise(task, checkpoint, stored);
+  }
+
+  /** Raises only the global checkpoint, as TiDB's advancer does. May lose to other advancers. */
+  void raiseGlobalCheckpoint(LogTask task, long checkpoint) {
+    for (int attempt = 0; attempt < RAISE_ATTEMPTS; attempt++) {
+      LogTask current = reload(task).orElse(null);
+      if (current == null || current.resumeTs() >= checkpoint || tryRaise(current, checkpoint)) {
+        return;
+      }
+    }
+  }
+
+  private boolean tryRaise(LogTask task, long checkpoint, Edit... others) {
+    String key = task.keys().globalCheckpoint();
     long before = task.globalCheckpoint();
+    List<Edit> edits = new ArrayList<>(List.of(others));
+    edits.addFirst(new Put(key, encode(Math.max(before, checkpoint))));
     return board.commit(
-        List.of(exists(task), new Condition(key, before == 0 ? null : encode(before))),
-        List.of(
-            new Put(key, encode(Math.max(before, checkpoint))),
-            new Put(STORAGE_CHECKPOINT + task.name() + "/" + storeId, encode(checkpoint))));
+        List.of(exists(task), new Condition(key, before == 0 ? null : encode(before))), edits);
   }
 
   /**
@@ -156,7 +171,7 @@ record LogTasks(TaskBoard board) {
   void setError(LogTask task, long storeId, @Nullable StreamBackupError error) {
     String key = lastErrorKey(task, storeId);
     board.commit(
-        List.of(exists(task), new Condition(PAUSE + task.name(), null)),
+        List.of(exists(task), new Condition(task.keys().pause(), null)),
         List.of(error == null ? new Delete(key) : new Put(key, error.toByteString())));
   }
 
@@ -177,20 +192,16 @@ record LogTasks(TaskBoard board) {
     board.commit(
         List.of(exists(task)),
         List.of(
-            new Put(PAUSE + task.name(), ByteString.copyFrom(pause)),
+            new Put(task.keys().pause(), ByteString.copyFrom(pause)),
             new Put(lastErrorKey(task, error.getStoreId()), error.toByteString())));
   }
 
   private static Condition exists(LogTask task) {
-    return new Condition(INFO + task.name(), task.encodedInfo());
-  }
-
-  private static String globalCheckpointKey(String name) {
-    return CHECKPOINT + name + "/central_global";
+    return new Condition(task.keys().info(), task.encodedInfo());
   }
 
   private static String lastErrorKey(LogTask task, long storeId) {
-    return LAST_ERROR + task.name() + "/" + storeId;
+    return task.keys().lastErrorPrefix() + storeId;
   }
 
   private static ByteString encode(long timestamp) {

@@ -84,6 +84,11 @@ public final class RemoteLogCluster implements LogCluster {
   }
 
   @Override
+  public void flush(long storeId) {
+    stores.flushLog(storeId);
+  }
+
+  @Override
   public boolean resolveLock(LockInfo lock) {
     return Futures.await(resolver.resolveRegion(lock, router.backoff(RESOLVE_TIMEOUT)));
   }

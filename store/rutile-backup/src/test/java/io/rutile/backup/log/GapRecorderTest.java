@@ -4,27 +4,26 @@ import static io.rutile.backup.log.LogFixture.ALL_KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
 import io.rutile.region.RegionErrorException;
-import io.rutile.txn.concurrency.ConcurrencyManager;
-import io.rutile.txn.concurrency.ConcurrencyView.Guard;
-import io.rutile.txn.record.Lock;
-import io.rutile.txn.record.LockType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class GapRecorderTest {
   private final LogFixture store = new LogFixture();
-  private final ConcurrencyManager concurrency =
-      new ConcurrencyManager(0, store, Duration.ofMinutes(1));
+  private final List<LogGap> announced = new ArrayList<>();
   private final GapRecorder recorder =
-      new GapRecorder(store.board, store, store.engine, concurrency, store, Runnable::run, _ -> {});
+      new GapRecorder(store.board, store, store, Runnable::run, announced::add);
   private final CompletableFuture<String> ingest = new CompletableFuture<>();
 
   private CompletableFuture<String> begin() {
@@ -55,10 +54,12 @@ class GapRecorderTest {
     long soon = store.round();
     assertThat(store.archive().gaps(store.startTs, soon)).hasSize(1);
 
-    store.pass(Duration.ofMinutes(11));
+    assertThat(history(soon)).hasSize(1);
+    store.pass(GapRecord.LEASE);
     long later = store.round();
     assertThat(store.archive().gaps(soon, later)).hasSize(1);
     assertThat(store.archive().gaps(later - 1, later)).isEmpty();
+    assertThat(history(later)).isEmpty();
     assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
   }
 
@@ -104,7 +105,7 @@ class GapRecorderTest {
   @Test
   void gapEndsOnceAnUnreachablePdIsBack() {
     List<Runnable> background = new ArrayList<>();
-    new GapRecorder(store.board, store, store.engine, concurrency, store, background::add, _ -> {})
+    new GapRecorder(store.board, store, store, background::add, _ -> {})
         .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.board.down = true);
     store.board.down = false;
     assertThat(history(store.timestamp())).hasSize(1);
@@ -118,50 +119,143 @@ class GapRecorderTest {
   }
 
   @Test
-  void deletionGapStartsAtCheckpointOnlyIfUnflushedChangesWereRescanned() {
-    long checkpoint = store.round();
+  void slowWriteRenewsItsLease() {
+    long deadline = store.monotonicNanos() + 3 * GapRecord.LEASE.toNanos();
+    Clock untilDeadline =
+        new Clock() {
+          @Override
+          public long wallMillis() {
+            return store.wallMillis();
+          }
+
+          @Override
+          public long monotonicNanos() {
+            return store.monotonicNanos();
+          }
+
+          @Override
+          public boolean awaitMonotonic(long nanos) {
+            store.pass(Duration.ofNanos(nanos - monotonicNanos()));
+            return nanos < deadline;
+          }
+        };
+    new GapRecorder(store.board, store, untilDeadline, Runnable::run, _ -> {})
+        .runBlocking(
+            LogGap.Kind.INGEST,
+            ALL_KEYS,
+            () -> {
+              long backup = store.timestamp();
+              long end = store.round();
+              assertThat(history(end)).hasSize(1);
+              assertThat(store.archive().gaps(backup, end)).hasSize(1);
+            });
+
+    assertThat(history(store.timestamp())).isEmpty();
+  }
+
+  @Test
+  void writeThatOutlivesItsLeaseReopensItsGap() {
+    assertThat(begin()).isNotDone();
+    store.pass(GapRecord.LEASE.multipliedBy(2));
+    long lapsed = store.round();
+    announced.clear();
+    ingest.complete("applied");
+
+    assertThat(announced).hasSize(1);
+    assertThat(history(lapsed)).hasSize(1);
+    assertThat(store.archive().gaps(lapsed, store.round())).hasSize(1);
+  }
+
+  @Test
+  void lateRenewalDoesNotReopenAFinishedGap() {
+    GapBoard board = new GapBoard(store.board);
+    GapRecord record = GapRecord.begun(store.timestamp(), LogGap.Kind.INGEST, 1, ALL_KEYS);
+    board.put(record, false);
+    store.board.afterRead = () -> board.put(record.finishedAt(record.id()), false);
+    board.renew(record.renewedAt(store.timestamp()), false);
+    store.board.afterRead = () -> {};
+    board.renew(record.renewedAt(store.timestamp()), false);
+
+    assertThat(history(store.timestamp())).isEmpty();
+  }
+
+  @Test
+  void deletionWaitsForTheLogSoThatItCanBeUndone() {
+    store.round();
     store.put("a");
     long before = store.timestamp();
-    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
-    long next = store.round();
-    assertThat(store.archive().gaps(checkpoint, before)).isEmpty();
-
-    store.put("b");
-    before = store.timestamp();
     recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
     long after = store.timestamp();
     store.reelect();
     long end = store.round();
 
-    assertThat(store.archive().gaps(next, before))
-        .extracting(LogGap::beginTs)
-        .containsExactly(next + 1);
+    assertThat(store.restorable(store.startTs)).containsExactly("a");
+    assertThat(store.archive().gaps(store.startTs, before)).isEmpty();
+    assertThat(store.archive().gaps(before, after)).hasSize(1);
     assertThat(store.archive().gaps(after, end)).isEmpty();
   }
 
   @Test
-  void asyncCommitThatLocksDuringADeletionCommitsInsideItsGap() {
-    long start = store.timestamp();
-    store.pass(Duration.ofSeconds(1));
-    List<Long> commitTs = new ArrayList<>();
-    recorder.runBlocking(
-        LogGap.Kind.DELETE_RANGE,
-        ALL_KEYS,
-        () -> commitTs.add(Math.max(start, concurrency.maxTs()) + 1));
+  void deletionGapBeginsAtTheCheckpointIfTheLogCannotCatchUp() {
+    long checkpoint = store.round();
+    store.put("a");
+    store.storage.refuse("v1/", "access denied");
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    store.storage.recover();
+    long end = store.round();
 
-    assertThat(history(start).getFirst().beginTs()).isLessThanOrEqualTo(commitTs.getFirst());
+    assertThat(store.archive().gaps(store.startTs, end))
+        .extracting(LogGap::beginTs)
+        .containsExactly(checkpoint + 1);
   }
 
   @Test
-  void deletionGapCoversAnInFlightPrewrite() {
-    long start = store.timestamp();
-    store.pass(Duration.ofSeconds(1));
-    try (Guard prewrite = concurrency.lockKey(LogFixture.encode("a"))) {
-      prewrite.publish(_ -> Lock.builder(LockType.PUT, new byte[] {'a'}, start).build());
-      recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
-    }
+  void onlyTheFirstOfSeveralDeletionsFlushesTheLog() {
+    long checkpoint = store.round();
+    recorder.runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> {});
+    recorder.runBlocking(LogGap.Kind.DROPPED_TABLE, ALL_KEYS, () -> {});
+    assertThat(store.task().globalCheckpoint()).isEqualTo(checkpoint);
 
-    assertThat(history(start)).extracting(LogGap::beginTs).containsExactly(start + 1);
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    long caughtUp = store.task().globalCheckpoint();
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    assertThat(store.task().globalCheckpoint()).isEqualTo(caughtUp).isGreaterThan(checkpoint);
+
+    store.pass(Duration.ofSeconds(10));
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    assertThat(store.task().globalCheckpoint()).isGreaterThan(caughtUp);
+  }
+
+  @Test
+  void taskThatStartsBeforeAPastDeletionHasAGapFromItsStart() {
+    var past = store.task().info();
+    store.admin.stop();
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+
+    new LogTasks(store.board).create(past);
+    long end = store.round();
+
+    assertThat(store.archive().gaps(store.startTs, end))
+        .extracting(LogGap::beginTs)
+        .containsExactly(store.startTs + 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "{", "null", "[]", "[null]", "[{}]"})
+  void corruptRecordIsAGapOfAllKeysThatEnds(String value) {
+    long before = store.round();
+    GapRecord record = GapRecord.begun(store.timestamp(), LogGap.Kind.INGEST, before, ALL_KEYS);
+    for (String prefix : List.of(GapRecord.HISTORY, GapRecord.PENDING)) {
+      store.board.pairs.put(record.key(prefix), ByteString.copyFromUtf8(value));
+      store.board.pairs.put(prefix + "stray", ByteString.copyFromUtf8(value));
+    }
+    store.pass(Duration.ofMinutes(11));
+    long end = store.round();
+
+    assertThat(history(before)).extracting(LogGap::kind).containsExactly(LogGap.Kind.UNKNOWN);
+    assertThat(history(end)).isEmpty();
+    assertThat(store.archive().checkpoint()).isEqualTo(end);
+    assertThat(store.archive().gaps(before, end)).hasSize(1);
   }
 
   @Test

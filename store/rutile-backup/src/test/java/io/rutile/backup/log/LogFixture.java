@@ -100,7 +100,8 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   LogFixture(APIVersion api) {
     StorageOpener storages = this::open;
     log.start(
-        new LogBackup.Parts(STORE, this, api, board, this, storages, this, jobs::add, () -> {}));
+        new LogBackup.Parts(
+            STORE, this, api, board, this, storages, this, jobs::add, () -> {}, this::resolveNow));
     lead(1, 1, "", "");
     startTask();
     watch();
@@ -172,6 +173,11 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     long now = timestamp();
     regions.values().forEach(region -> log.onResolved(region, now));
     return now;
+  }
+
+  private CompletionStage<Void> resolveNow() {
+    resolve();
+    return CompletableFuture.completedFuture(null);
   }
 
   LogTask task() {
@@ -395,6 +401,12 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     List<RegionCheckpoint> answers = log.checkpoints(asked);
     afterAnswer.run();
     return answers;
+  }
+
+  @Override
+  public void flush(long storeId) {
+    CompletableFuture<String> unused = log.flushNow();
+    flush();
   }
 
   @Override

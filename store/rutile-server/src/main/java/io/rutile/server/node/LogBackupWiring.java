@@ -36,15 +36,7 @@ final class LogBackupWiring implements AutoCloseable {
     TaskBoard board = new PdTaskBoard(with.pd());
     LogCluster cluster = new RemoteLogCluster(with.pd(), with.channels(), api, with.clock());
     this.log = log;
-    this.unlogged =
-        new GapRecorder(
-            board,
-            cluster,
-            with.engine(),
-            with.storage().concurrency(),
-            with.clock(),
-            pdCalls,
-            onGap);
+    this.unlogged = new GapRecorder(board, cluster, with.clock(), pdCalls, onGap);
     if (config.logBackup().enable()) {
       log.start(
           new LogBackup.Parts(
@@ -56,7 +48,8 @@ final class LogBackupWiring implements AutoCloseable {
               StorageOpener.REAL,
               with.clock(),
               jobs,
-              with.resolvedTs()::onFollowed));
+              with.resolvedTs()::onFollowed,
+              with.resolvedTs()::advanceNow));
     }
     with.metrics().readings(log.readings());
     with.metrics()

@@ -322,6 +322,23 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return ready;
   }
 
+  /** Runs an extra round for all led regions. */
+  public CompletionStage<Void> advanceNow() {
+    Parts deps = parts;
+    if (deps == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return deps.oracle()
+        .get()
+        .thenComposeAsync(
+            timestamp -> {
+              CompletableFuture<Void> done = new CompletableFuture<>();
+              runRound(deps, timestamp, List.copyOf(led.values()), () -> done.complete(null));
+              return done;
+            },
+            task -> deps.worker().resume(Priority.NORMAL, task));
+  }
+
   /**
    * Runs an extra round for watches, independent of the periodic rounds; see {@link
    * OnDemandResolver}.

@@ -23,9 +23,16 @@ import java.util.function.Supplier;
  */
 public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
-    if (request.getNotifyOnly()) {
-      return txn.deleteRange(request);
-    }
+    // A notify-only request passes the same checks and deletes nothing. Sending one first keeps a
+    // stale route or an invalid request from leaving a gap.
+    return txn.deleteRange(request.toBuilder().setNotifyOnly(true).build())
+        .thenCompose(checked ->
+            request.getNotifyOnly() || checked.hasRegionError() || !checked.getError().isEmpty()
+                ? CompletableFuture.completedFuture(checked)
+                : deleteRecorded(request));
+  }
+
+  private CompletionStage<DeleteRangeResponse> deleteRecorded(DeleteRangeRequest request) {
     return recorded(
         LogGap.Kind.DELETE_RANGE,
         request.getStartKey(),
@@ -40,6 +47,9 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
    */
   public CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
       UnsafeDestroyRangeRequest request) {
+    if (request.getStartKey().isEmpty()) {
+      return txn.unsafeDestroyRange(request); // which refuses it
+    }
     boolean table =
         LogGap.isTableKey(request.getStartKey().toByteArray())
             && LogGap.isTableKey(request.getEndKey().toByteArray());

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.backup.coordinator.GrpcClusterClient;
+import io.rutile.backup.log.GapBoard;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.backup.log.TaskBoard;
@@ -34,8 +35,11 @@ import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.io.IOException;
@@ -55,6 +59,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a restore is either correct or rejected. The tests share two clusters, and each uses
@@ -380,26 +386,27 @@ class RestoreChecksTest {
     }
   }
 
-  @Test
-  void logRestoreIsRefusedPastStartTsOfLockErasedByRangeDeletion() {
-    Path log = directory.resolve("torn-log");
-    Path base = directory.resolve("torn-base");
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void logRestoreStopsBeforeATransactionThatARangeDeletionTore(boolean erasesPrimary) {
+    String prefix = erasesPrimary ? "prim" : "torn";
+    Path log = directory.resolve(prefix + "-log");
+    Path base = directory.resolve(prefix + "-base");
     assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
-    assertThat(tryBackup(target, base, "torn").err()).isEmpty();
-    // An initial scan after the deletion would widen its gap anyway.
+    assertThat(tryBackup(target, base, prefix).err()).isEmpty();
     awaitCheckpoint(log, withRetries(target.db()::timestamp));
     long start = withRetries(target.db()::timestamp);
-    ByteString primary = ByteString.copyFromUtf8("torn1");
+    ByteString primary = ByteString.copyFromUtf8(prefix + 1);
     PrewriteRequest.Builder prewrite =
         PrewriteRequest.newBuilder()
             .setStartVersion(start)
             .setPrimaryLock(primary)
             .setLockTtl(60_000);
     prewrite.addMutationsBuilder().setKey(primary).setValue(primary);
-    prewrite.addMutationsBuilder().setKey(ByteString.copyFromUtf8("torn2")).setValue(primary);
+    prewrite.addMutationsBuilder().setKey(ByteString.copyFromUtf8(prefix + 2)).setValue(primary);
     assertThat(
             target
-                .send(Bytes.of("torn1"), Rpc.PREWRITE, c -> prewrite.setContext(c).build())
+                .send(Bytes.of(prefix + 1), Rpc.PREWRITE, c -> prewrite.setContext(c).build())
                 .getErrorsList())
         .isEmpty();
     long committed = withRetries(target.db()::timestamp);
@@ -410,15 +417,35 @@ class RestoreChecksTest {
             .addKeys(primary);
     assertThat(
             target
-                .send(Bytes.of("torn1"), Rpc.COMMIT, c -> commit.setContext(c).build())
+                .send(Bytes.of(prefix + 1), Rpc.COMMIT, c -> commit.setContext(c).build())
                 .hasError())
         .isFalse();
-    target.destroyRange("torn2", "torn3");
+    String erased = prefix + (erasesPrimary ? 1 : 2);
+    target.destroyRange(erased, erased + "z");
+    // This is what a reader does with a lock whose primary is gone.
+    target.rollBack(Bytes.of(prefix + 2).toByteArray(), start);
     awaitCheckpoint(log, committed);
     assertThat(run(target, "log-backup", "stop").err()).isEmpty();
     CommandRun restore = run(source, "restore", base, "--log", log, "--to", committed);
-    assertThat(read(source, "torn")).as(restore.out()).isEmpty();
+    assertThat(read(source, prefix)).as(restore.out()).isEmpty();
     assertFails(restore, "a range deletion", "with --to " + start + " or earlier");
+  }
+
+  @Test
+  void aRefusedRangeDeletionLeavesNoGap() {
+    long before = withRetries(source.db()::timestamp);
+    DeleteRangeRequest.Builder request =
+        DeleteRangeRequest.newBuilder()
+            .setStartKey(ByteString.copyFromUtf8("refused1"))
+            .setEndKey(ByteString.copyFromUtf8("refused2"));
+    TikvGrpc.TikvBlockingStub store = TikvGrpc.newBlockingStub(source.channel());
+    request.getContextBuilder().setRegionId(Long.MAX_VALUE);
+    assertThat(store.kvDeleteRange(request.build()).hasRegionError()).isTrue();
+    UnsafeDestroyRangeRequest unbounded =
+        UnsafeDestroyRangeRequest.newBuilder().setEndKey(request.getEndKey()).build();
+    assertThat(store.unsafeDestroyRange(unbounded).getError()).isNotEmpty();
+
+    assertThat(new GapBoard(new PdTaskBoard(source.pdClient())).since(before)).isEmpty();
   }
 
   @Test

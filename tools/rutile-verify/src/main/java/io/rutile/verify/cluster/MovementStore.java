@@ -137,14 +137,7 @@ final class MovementStore implements SimUpper.Extension {
     startResolvedTs(with);
     LogCluster others = new SimLogCluster(cluster, id());
     GapRecorder gaps =
-        new GapRecorder(
-            cluster.pd,
-            others,
-            with.engine(),
-            with.storage().concurrency(),
-            with.fibers(),
-            with.fibers(),
-            feeds::onGap);
+        new GapRecorder(cluster.pd, others, with.fibers(), with.fibers(), feeds::onGap);
     startFeeds(with, gaps);
     startLog(with, others);
     lateCommits.start(
@@ -227,7 +220,8 @@ final class MovementStore implements SimUpper.Extension {
             cluster.bucket.opener(index),
             with.fibers(),
             with.fibers(),
-            resolvedTs::onFollowed));
+            resolvedTs::onFollowed,
+            resolvedTs::advanceNow));
     log.subscribe(cluster::announce); // Subscribing does not block, since there is no task yet.
   }
 

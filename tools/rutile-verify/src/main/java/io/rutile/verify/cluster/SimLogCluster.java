@@ -48,6 +48,12 @@ record SimLogCluster(MovementCluster cluster, long caller) implements LogCluster
   }
 
   @Override
+  public void flush(long storeId) {
+    cluster.rpc.call(
+        caller, storeId, CALL_NANOS, store -> store.fibers().join(store.log.flushNow()));
+  }
+
+  @Override
   public boolean resolveLock(LockInfo lock) {
     boolean resolved = cluster.resolve(lock);
     if (resolved) {
