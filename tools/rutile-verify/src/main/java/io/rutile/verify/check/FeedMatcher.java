@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /**
  * Turns the rows of one change feed subscription into committed changes by TiCDC's rules, and
@@ -31,6 +32,7 @@ public final class FeedMatcher {
   private final long checkpointTs;
   private final Consumer<Row> committed;
   private final Consumer<String> violations;
+  private final LongPredicate mayBeErased;
   private final Map<Lock, Row> prewrites = new LinkedHashMap<>();
   private final List<Row> early = new ArrayList<>();
   private boolean initialized;
@@ -41,6 +43,19 @@ public final class FeedMatcher {
    * @param committed receives each change with its commit ts, value and old value
    */
   public FeedMatcher(long checkpointTs, Consumer<Row> committed, Consumer<String> violations) {
+    this(checkpointTs, committed, violations, _ -> false);
+  }
+
+  /**
+   * @param mayBeErased whether a range deletion may have erased the locks with a start ts, whose
+   *     prewrites are then never matched
+   */
+  public FeedMatcher(
+      long checkpointTs,
+      Consumer<Row> committed,
+      Consumer<String> violations,
+      LongPredicate mayBeErased) {
+    this.mayBeErased = mayBeErased;
     this.checkpointTs = checkpointTs;
     this.committed = committed;
     this.violations = violations;
@@ -80,7 +95,8 @@ public final class FeedMatcher {
     for (Row pending : prewrites.values()) {
       if (initialized
           && pending.getKey().equals(row.getKey())
-          && pending.getStartTs() != row.getStartTs()) {
+          && pending.getStartTs() != row.getStartTs()
+          && !mayBeErased.test(pending.getStartTs())) {
         violations.accept(
             "PREWRITE never matched: " + describe(pending) + " is followed by " + describe(row));
       }
@@ -123,7 +139,10 @@ public final class FeedMatcher {
 
   /** Describes the prewrites that are still waiting for a COMMIT or ROLLBACK. */
   public List<String> unmatched() {
-    return prewrites.values().stream().map(FeedMatcher::describe).toList();
+    return prewrites.values().stream()
+        .filter(row -> !mayBeErased.test(row.getStartTs()))
+        .map(FeedMatcher::describe)
+        .toList();
   }
 
   private static String describe(Row row) {

@@ -56,6 +56,7 @@ public final class DataMovementMutants {
         new Fault(watchPassesFlashback(), "arrived after resolved ts", 9),
         new Fault(pipelinedValuesAreLoggedEarly(), "two values for PIPELINED", 2),
         new Fault(recoveryIsNotInTheLog(), "LOG_RESTORE has", 1),
+        new Fault(deletionGapBeginsLate(), "LOG_RESTORE has", 1),
         new Fault(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
   }
 
@@ -123,6 +124,14 @@ public final class DataMovementMutants {
 
   private static Mutant ingestIsNotRecorded() {
     return new Mutant("ingests are not recorded in the log", LOG + "GapBoard", "put", doNothing());
+  }
+
+  private static Mutant deletionGapBeginsLate() {
+    return new Mutant(
+        "a range deletion's gap ignores the checkpoint",
+        LOG + "GapRecorder",
+        "begin",
+        insteadOfCall("GapRecord", "forCheckpoint", CodeBuilder::pop2));
   }
 
   private static Mutant watchPassesFlashback() {

@@ -130,7 +130,12 @@ final class FeedConsumer {
     byte[] end = Bytes.smallerEnd(region.endKey(), span.end());
     StoreStream stream = streams.computeIfAbsent(region.leaderStoreId(), this::connect);
     long requestId = nextRequestId++;
-    FeedMatcher matcher = new FeedMatcher(span.resolvedTs(), this::onCommitted, FeedConsumer::fail);
+    FeedMatcher matcher =
+        new FeedMatcher(
+            span.resolvedTs(),
+            this::onCommitted,
+            FeedConsumer::fail,
+            cluster.erasedTransactions::contains);
     stream.subscriptions().put(requestId, new Subscription(span.start(), end, matcher));
     stream
         .client()

@@ -24,6 +24,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Restores into a new cluster with the production coordinator, then reads it at the timestamp of
@@ -34,6 +36,7 @@ final class RestoreCheck {
   private static final int ATTEMPTS = 4;
   private static final int CONCURRENCY_MAX = 4;
   private static final int POINTS_READ = 8;
+  private static final Pattern ADVICE = Pattern.compile("with --to (\\d+) or earlier");
 
   private final TableCluster target;
   private final BackupOperator backups;
@@ -179,7 +182,7 @@ final class RestoreCheck {
       require(restoredTs == restoreTs, "asked to restore to " + restoreTs + ", got " + restoredTs);
     } catch (BackupException e) {
       judgeRefusal(e, chain, restoreTs);
-      return false;
+      return random.nextInt(3) == 0 && followAdvice(e, chain);
     }
     require(restoreTs <= backups.checkpoint(), "restored beyond the checkpoint");
     target.world().probes.hit("restore with the log");
@@ -193,6 +196,18 @@ final class RestoreCheck {
       require(reader.rows(table, 0).isEmpty(), "LOG_RESTORE has written raw keys");
       judge.sawNoRawKeys(View.LOG_RESTORE, table.keys(), chain.backupTs(), restoreTs);
     }
+    return true;
+  }
+
+  /** Restores to the point that a refusal recommends, if any. That must not be refused. */
+  private boolean followAdvice(BackupException refusal, Chain chain) {
+    Matcher advice = ADVICE.matcher(String.valueOf(refusal.getMessage()));
+    long advisedTs = advice.find() ? Long.parseLong(advice.group(1)) : 0;
+    if (advisedTs <= chain.backupTs()) {
+      return false;
+    }
+    require(restoreWithLog(chain, advisedTs), "the advice does not help: " + refusal);
+    target.world().probes.hit("restore up to a gap");
     return true;
   }
 

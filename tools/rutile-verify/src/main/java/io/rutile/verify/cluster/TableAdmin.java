@@ -108,7 +108,11 @@ final class TableAdmin {
   }
 
   private void deleteRange(Table table) {
-    new TableDeletions(cluster, history).deleteRange(table);
+    if (random.nextInt(4) > 0) {
+      cluster.erasedTransactions.add(writers.abandonCommit(random, table));
+      cluster.world().probes.hit("range deletion over a transaction");
+    }
+    new TableDeletions(cluster, history).deleteRange(table, random);
   }
 
   /** Backs a table up, deletes it, and restores it in place. */

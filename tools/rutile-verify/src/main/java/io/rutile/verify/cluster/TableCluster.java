@@ -12,8 +12,10 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.LockInfo;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +41,9 @@ abstract class TableCluster {
 
   /** Unsafe recovery can bring back locks that then commit below a resolved ts. */
   boolean hasLostStores;
+
+  /** The start timestamps of transactions whose locks a range deletion may have erased. */
+  final Set<Long> erasedTransactions = new HashSet<>();
 
   TableCluster(Layout layout, Coverage coverage, SplittableRandom random, Probes probes) {
     this.layout = layout;

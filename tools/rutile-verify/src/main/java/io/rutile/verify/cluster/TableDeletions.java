@@ -1,12 +1,15 @@
 package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.verify.pairs.Change;
 import io.rutile.verify.pairs.History;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
@@ -14,22 +17,36 @@ import java.util.TreeMap;
  * the table.
  */
 record TableDeletions(TableCluster cluster, History history) {
-  /** Deletes through Raft, region by region. */
-  void deleteRange(Table table) {
+  private static final long PAUSE_NANOS_MAX = 12 * World.SECOND;
+
+  /** Deletes through Raft, in two steps. Other clients see the table half deleted in between. */
+  void deleteRange(Table table, SplittableRandom random) {
     long fromTs = cluster.world().timestamp();
+    byte[] middle = Latin1.bytes(Draws.oneOf(random, table.keys()));
+    KeyRange lower = new KeyRange(table.range().start(), Bytes.next(middle));
+    KeyRange upper = new KeyRange(lower.end(), table.range().end());
+    boolean lowerFirst = random.nextBoolean();
+    deleteByRegion(table, lowerFirst ? lower : upper);
+    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+    deleteByRegion(table, lowerFirst ? upper : lower);
+    record(Change.DELETE_RANGE, table, fromTs);
+  }
+
+  private void deleteByRegion(Table table, KeyRange range) {
     cluster.forEachRegion(
         table,
         slice -> {
+          KeyRange keys = range.intersection(new KeyRange(slice.start(), slice.end()));
           DeleteRangeRequest request =
               DeleteRangeRequest.newBuilder()
                   .setContext(slice.context())
-                  .setStartKey(ByteString.copyFrom(slice.start()))
-                  .setEndKey(ByteString.copyFrom(slice.end()))
+                  .setStartKey(ByteString.copyFrom(keys.start()))
+                  .setEndKey(ByteString.copyFrom(keys.end()))
                   .build();
-          return Responses.succeeded(
-              cluster.callLeader(slice, store -> store.deleteRange(request)));
+          return keys.isEmpty()
+              || Responses.succeeded(
+                  cluster.callLeader(slice, store -> store.deleteRange(request)));
         });
-    record(Change.DELETE_RANGE, table, fromTs);
   }
 
   /** Deletes store by store. No replica may lag, or it would apply older writes afterwards. */

@@ -70,6 +70,15 @@ final class TableWriters implements SimGarbage.Clients {
 
   /** Returns the commit ts, or 0 when the transaction is not known to have committed. */
   private long commit(TableTxn txn) {
+    long commitTs = decide(txn);
+    if (commitTs != 0) {
+      txn.finish(commitTs);
+    }
+    return commitTs;
+  }
+
+  /** Like {@link #commit}, but leaves the remaining keys locked. */
+  private long decide(TableTxn txn) {
     long commitTs;
     try {
       commitTs = txn.decide();
@@ -81,7 +90,6 @@ final class TableWriters implements SimGarbage.Clients {
       return 0;
     }
     txn.record(history, commitTs);
-    txn.finish(commitTs);
     return commitTs;
   }
 
@@ -122,6 +130,24 @@ final class TableWriters implements SimGarbage.Clients {
   }
 
   /**
+   * Runs a transaction whose client dies at its commit point, and completes the table's history.
+   * Returns the start ts.
+   */
+  long abandonCommit(SplittableRandom random, Table table) {
+    long startTs = world.timestamp();
+    Change protocol = Draws.oneOf(random, TableTxn.PROTOCOLS);
+    garbage.begin(startTs);
+    long commitTs = decide(new TableTxn(cluster, random, protocol, table, table.keys(), startTs));
+    if (commitTs == 0) {
+      drainFully(table);
+    } else {
+      history.addAbandonedCommit(commitTs);
+    }
+    garbage.end(startTs);
+    return startTs;
+  }
+
+  /**
    * Runs work with exclusive use of a table. By then the table's history is complete, and no
    * committed transaction has a lock left in it.
    */
@@ -130,9 +156,7 @@ final class TableWriters implements SimGarbage.Clients {
     self.await(() -> !claimed.contains(table));
     claimed.add(table);
     self.await(() -> !inUse.contains(table));
-    while (!drain(self, table)) {
-      self.sleep(PAUSE_NANOS_MAX);
-    }
+    drainFully(table);
     work.run();
     claimed.remove(table);
   }
@@ -140,6 +164,13 @@ final class TableWriters implements SimGarbage.Clients {
   /** Completes the history, and resolves all locks. */
   void drainAll() {
     cluster.layout.txnTables().forEach(table -> exclusively(table, () -> {}));
+  }
+
+  private void drainFully(Table table) {
+    Fiber self = Fiber.current();
+    while (!drain(self, table)) {
+      self.sleep(PAUSE_NANOS_MAX);
+    }
   }
 
   private boolean drain(Fiber self, Table table) {

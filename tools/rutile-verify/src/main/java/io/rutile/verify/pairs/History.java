@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public final class History {
 
   private final Map<String, NavigableMap<Long, Version>> keys = new TreeMap<>();
   private final Map<String, NavigableSet<Long>> sharedLocks = new HashMap<>();
+  private final Set<Long> abandonedCommits = new HashSet<>();
   private final List<GcRun> gcRuns = new ArrayList<>();
 
   public void add(Version version) {
@@ -49,6 +51,11 @@ public final class History {
   /** Records the commit of a shared lock, which must not change any value. */
   public void addSharedLock(String key, long commitTs) {
     sharedLocks.computeIfAbsent(key, _ -> new TreeSet<>()).add(commitTs);
+  }
+
+  /** Records that a commit still has locks when a range deletion of all its keys begins. */
+  public void addAbandonedCommit(long commitTs) {
+    abandonedCommits.add(commitTs);
   }
 
   /** Records a GC run that dropped versions, which must not change any visible value. */
@@ -106,6 +113,15 @@ public final class History {
   }
 
   /**
+   * Whether a range deletion that began by {@code byTs} may have erased the primary of a version's
+   * transaction, whose other keys are then rolled back.
+   */
+  boolean mayBeUndone(Version version, long byTs) {
+    return abandonedCommits.contains(version.fromTs())
+        && eraserOf(version).filter(eraser -> eraser.fromTs() <= byTs).isPresent();
+  }
+
+  /**
    * Returns the values that a read may return. There is more than one only around a raw or bulk
    * change.
    */
@@ -119,7 +135,7 @@ public final class History {
         if (sight.doneMillis() >= version.expiry().earliest()) {
           values.add(Optional.empty());
         }
-        if (version.doneTs() <= sight.readTs()) {
+        if (version.doneTs() <= sight.readTs() && !mayBeUndone(version, sight.doneTs())) {
           return values;
         }
       }

@@ -166,9 +166,18 @@ public final class Judge {
                 && version.value().equals(delivery.value()),
             () -> view + " delivered " + delivery + ", but the history has " + version);
       }
-      versionsIn(keys, afterTs, upToTs).forEach(version -> judgeDelivery(view, version, delivered));
+      versionsIn(keys, afterTs, upToTs)
+          .filter(version -> !mayBeUndoneFromOutside(version, keys))
+          .forEach(version -> judgeDelivery(view, version, delivered));
       keys.forEach(key -> noteUnchanged(view, key, afterTs, upToTs, upToTs));
     });
+  }
+
+  /** A stream is not told of a deletion of other keys, even if that rolls a commit back. */
+  private boolean mayBeUndoneFromOutside(Version version, List<String> keys) {
+    return history.mayBeUndone(version, Long.MAX_VALUE)
+        && history.commits(version.fromTs() - 1, version.fromTs()).stream()
+            .anyMatch(other -> !keys.contains(other.key()));
   }
 
   private void judgeDelivery(View view, Version version, Set<Delivery> delivered) {
