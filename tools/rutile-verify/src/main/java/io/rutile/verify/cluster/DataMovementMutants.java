@@ -56,7 +56,7 @@ public final class DataMovementMutants {
         new Fault(watchPassesFlashback(), "arrived after resolved ts", 9),
         new Fault(pipelinedValuesAreLoggedEarly(), "two values for PIPELINED", 2),
         new Fault(recoveryIsNotInTheLog(), "LOG_RESTORE has", 1),
-        new Fault(deletionGapBeginsLate(), "LOG_RESTORE has", 1),
+        new Fault(deletionGapBeginsLate(), "no gap covers", 1),
         new Fault(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
   }
 

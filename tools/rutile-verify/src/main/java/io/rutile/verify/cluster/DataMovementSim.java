@@ -36,7 +36,6 @@ public final class DataMovementSim {
           "query served from the cache",
           "flashback",
           "flashback over a lock",
-          "range deletion over a transaction",
           "SST sent to a replica",
           "feed stream lost",
           "feed congested",

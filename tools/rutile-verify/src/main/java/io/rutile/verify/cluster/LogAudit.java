@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.storage.KeyCodec;
+import io.rutile.base.gap.GapRecord;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.DataFileGroup;
 import io.rutile.proto.backup.DataFileInfo;
@@ -62,6 +63,7 @@ final class LogAudit {
   private final List<Checkpoint> checkpoints = new ArrayList<>();
   private final Set<Entry> ambiguous = new HashSet<>();
   private final List<String> missing = new ArrayList<>();
+  private final List<GapRecord> gaps = new ArrayList<>();
   private int flushes;
   private long storedCheckpoint;
 
@@ -77,6 +79,8 @@ final class LogAudit {
   void onStored(String name, byte[] content) {
     if (name.startsWith(folder + "v1/backupmeta/")) {
       index(content);
+    } else if (name.startsWith(folder + "rutile/gaps/")) {
+      gaps.addAll(GapRecord.decode(content, name));
     } else if (name.startsWith(folder + "v1/global_checkpoint/") && name.endsWith(".ts")) {
       long ts = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN).getLong();
       storedCheckpoint = Math.max(storedCheckpoint, ts);
@@ -187,7 +191,16 @@ final class LogAudit {
                   version));
         }
       }
+      require(
+          needed != Integer.MAX_VALUE || version.fromTs() > storedCheckpoint || isInGap(version),
+          "LOG_RESTORE would lack an erased change that no gap covers: " + version);
     }
+  }
+
+  private boolean isInGap(Version version) {
+    return gaps.stream()
+        .map(GapRecord::gap)
+        .anyMatch(gap -> gap.beginTs() <= version.fromTs() && version.fromTs() <= gap.endTs());
   }
 
   /**

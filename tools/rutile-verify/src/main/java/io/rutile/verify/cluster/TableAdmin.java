@@ -108,11 +108,10 @@ final class TableAdmin {
   }
 
   private void deleteRange(Table table) {
-    if (random.nextInt(4) > 0) {
-      cluster.erasedTransactions.add(writers.abandonCommit(random, table));
-      cluster.world().probes.hit("range deletion over a transaction");
-    }
-    new TableDeletions(cluster, history).deleteRange(table, random);
+    TableTxn last = writers.abandonCommit(random, table);
+    cluster.erasedTransactions.add(last.startTs);
+    String key = random.nextBoolean() ? last.primary() : Draws.oneOf(random, last.writtenKeys());
+    new TableDeletions(cluster, history).deleteRange(table, key, random);
   }
 
   /** Backs a table up, deletes it, and restores it in place. */

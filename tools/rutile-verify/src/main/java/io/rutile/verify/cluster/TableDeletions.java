@@ -19,16 +19,17 @@ import java.util.TreeMap;
 record TableDeletions(TableCluster cluster, History history) {
   private static final long PAUSE_NANOS_MAX = 12 * World.SECOND;
 
-  /** Deletes through Raft, in two steps. Other clients see the table half deleted in between. */
-  void deleteRange(Table table, SplittableRandom random) {
+  /**
+   * Deletes through Raft: first the keys around {@code key}, and later the whole table. Other
+   * clients see the table partly deleted in between.
+   */
+  void deleteRange(Table table, String key, SplittableRandom random) {
     long fromTs = cluster.world().timestamp();
-    byte[] middle = Latin1.bytes(Draws.oneOf(random, table.keys()));
-    KeyRange lower = new KeyRange(table.range().start(), Bytes.next(middle));
-    KeyRange upper = new KeyRange(lower.end(), table.range().end());
-    boolean lowerFirst = random.nextBoolean();
-    deleteByRegion(table, lowerFirst ? lower : upper);
+    byte[] start = random.nextInt(4) == 0 ? table.range().start() : Latin1.bytes(key);
+    byte[] end = random.nextInt(4) == 0 ? table.range().end() : Bytes.next(Latin1.bytes(key));
+    deleteByRegion(table, new KeyRange(start, end));
     Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
-    deleteByRegion(table, lowerFirst ? upper : lower);
+    deleteByRegion(table, table.range());
     record(Change.DELETE_RANGE, table, fromTs);
   }
 

@@ -131,20 +131,20 @@ final class TableWriters implements SimGarbage.Clients {
 
   /**
    * Runs a transaction whose client dies at its commit point, and completes the table's history.
-   * Returns the start ts.
    */
-  long abandonCommit(SplittableRandom random, Table table) {
+  TableTxn abandonCommit(SplittableRandom random, Table table) {
     long startTs = world.timestamp();
     Change protocol = Draws.oneOf(random, TableTxn.PROTOCOLS);
     garbage.begin(startTs);
-    long commitTs = decide(new TableTxn(cluster, random, protocol, table, table.keys(), startTs));
+    TableTxn txn = new TableTxn(cluster, random, protocol, table, table.keys(), startTs);
+    long commitTs = decide(txn);
     if (commitTs == 0) {
       drainFully(table);
     } else {
       history.addAbandonedCommit(commitTs);
     }
     garbage.end(startTs);
-    return startTs;
+    return txn;
   }
 
   /**
