@@ -80,7 +80,7 @@ public final class MetaStateProbe {
         .build();
   }
 
-  /** The snapshot file as a member reads it. */
+  /** Opens the snapshot file the way a PD member does. */
   public static MessageFile<MetaSnapshot> file(Path path) {
     return SnapshotStore.fileAt(path);
   }

@@ -29,7 +29,10 @@ public final class MetaSteps implements MetaSim.Listener {
     return steps.trace;
   }
 
-  /** The first run in which a leader that ignores its lease allocates a stale timestamp. */
+  /**
+   * Returns the trace of the first run in which a leader that ignores its lease allocates a stale
+   * timestamp.
+   */
   public static Trace withoutLeases(Path directory) {
     for (long seed = 1; seed <= SEEDS_MAX; seed++) {
       MetaSteps steps = new MetaSteps();

@@ -16,7 +16,7 @@ import java.util.List;
 public final class BackupProbe {
   private BackupProbe() {}
 
-  /** The rows that changed in (afterTs, toTs]; a Delete has an empty value. */
+  /** Returns the rows that changed in (afterTs, toTs]. A Delete has an empty value. */
   public static List<KvPair> transactional(
       RegionSnapshot snapshot, KeyRange encoded, long afterTs, long toTs) {
     BackupRequest request =
@@ -24,7 +24,7 @@ public final class BackupProbe {
     return read(new Format(request, APIVersion.V1), snapshot, encoded, 0);
   }
 
-  /** The raw entries that have not expired at {@code nowSeconds}. */
+  /** Returns the RawKV entries that have not expired at {@code nowSeconds}. */
   public static List<KvPair> raw(
       RegionSnapshot snapshot, APIVersion api, KeyRange userKeys, long nowSeconds) {
     BackupRequest request =

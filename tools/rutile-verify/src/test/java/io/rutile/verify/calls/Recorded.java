@@ -46,7 +46,7 @@ record Recorded(long start, ByteString prefix) {
       Set.of("type", "start_ts", "primary", "short_value");
   private static final Set<String> HINTS = Set.of("last_change_ts", "versions_to_last_change");
 
-  /** Fills a message from its recorded fields. */
+  /** Populates a message from its recorded fields. */
   void read(Map<?, ?> fields, Message.Builder into) {
     fields.forEach((name, value) -> {
       if (name.equals("_")) {
@@ -135,7 +135,10 @@ record Recorded(long start, ByteString prefix) {
     };
   }
 
-  /** The long values under a key that its lock or one of its writes refers to; null for none. */
+  /**
+   * Returns the long values that the key's lock or one of its write records refers to, or null if
+   * there are none.
+   */
   private static @Nullable List<?> owned(List<?> values, Map<?, ?> info) {
     List<Object> records = new ArrayList<>();
     if (info.get("writes") instanceof List<?> writes) {
@@ -149,7 +152,10 @@ record Recorded(long start, ByteString prefix) {
     return owned.isEmpty() ? null : owned;
   }
 
-  /** A Put has no type field, because its enum value is 0. */
+  /**
+   * Returns whether the record is a Put that refers to this long value. A Put has no type field,
+   * because its enum value is 0.
+   */
   private static boolean owns(@Nullable Object record, Map<?, ?> value) {
     return record instanceof Map<?, ?> put
         && !put.containsKey("type")

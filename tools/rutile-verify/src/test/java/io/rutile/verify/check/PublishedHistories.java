@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /**
  * Reads Porcupine's test histories, which have known verdicts: etcd under Jepsen, and a key-value
- * store with appends. An event's line number is its time.
+ * store with appends. An event's line number serves as its timestamp.
  *
  * @param root a copy of Porcupine's repository
  */

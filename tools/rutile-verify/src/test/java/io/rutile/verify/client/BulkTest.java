@@ -55,7 +55,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Exports, imports and range deletions, in a keyspace with the cluster's GC and one with its own.
+ * Tests export, import and range deletion, both in a keyspace with cluster-level GC and in one with
+ * keyspace-level GC.
  */
 @Timeout(180)
 class BulkTest {
@@ -332,7 +333,7 @@ class BulkTest {
     assertThat(checkpoint).doesNotExist();
   }
 
-  /** Every later release must read these bytes. */
+  /** Pins the file format, which all later releases must be able to read. */
   @Test
   void linesAndAnImportsCheckpointKeepTheirFormat() throws IOException {
     range = Range.prefix(Bytes.of("format/"));

@@ -110,9 +110,9 @@ final class ClientHistory implements AutoCloseable {
   }
 
   /**
-   * Advances the GC safe point. As in TiDB, it stays below every transaction that may still commit.
-   * It also stays below every lock, because the watches wait for locks. Snapshots are not
-   * protected.
+   * Advances the GC safe point. As in TiDB, it stays below the start_ts of every transaction that
+   * may still commit. It also stays below every lock, because a watch's checkpoint does not pass a
+   * lock. Snapshots are not protected.
    */
   private void collect(PdClient pd) {
     pause(GC_STEP);
@@ -131,7 +131,7 @@ final class ClientHistory implements AutoCloseable {
     assertThat(clock.awaitMonotonic(clock.monotonicNanos() + time.toNanos())).isTrue();
   }
 
-  /** Runs a step on a thread of its own until the history ends. */
+  /** Runs a step repeatedly on a dedicated thread until the history ends. */
   void repeat(Consumer<Random> step) {
     Random random = new Random(seeds.nextLong());
     threads.add(

@@ -29,12 +29,13 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Java client's API under the history checkers. {@code -Drutile.seconds} sets the length of a
- * history, and {@code -Drutile.seed} repeats its choices.
+ * Checks random histories of the Java client's API with the history checkers. {@code
+ * -Drutile.seconds} sets the duration of a history, and {@code -Drutile.seed} replays its random
+ * choices.
  */
 @Tag("night")
 class ClientHistoryTest {
-  /** A store runs GC every ten seconds. */
+  /** Long enough for GC, which a store runs every ten seconds. */
   private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("rutile.seconds", 25));
 
   private static final int SPLITS_MAX = 3;
@@ -43,7 +44,7 @@ class ClientHistoryTest {
   /** The prefix of transactional keys in the default keyspace. */
   private static final String KEYSPACE = "x\0\0\0";
 
-  /** Stores of API V2 accept TiDB's keys without a keyspace. */
+  /** API V2 stores accept TiDB's keys without a keyspace. */
   private static final String TABLE_KEY = "t";
 
   private final long seed = FirstSeed.get();

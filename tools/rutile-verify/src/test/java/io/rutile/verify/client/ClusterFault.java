@@ -4,7 +4,10 @@ import io.rutile.verify.process.ClusterProcesses;
 import io.rutile.verify.process.Links;
 import java.time.Duration;
 
-/** Faults of a cluster of processes. {@link #inject} heals each before it returns. */
+/**
+ * Faults that can be injected into a multi-process cluster. {@link #inject} heals the fault before
+ * it returns.
+ */
 enum ClusterFault {
   STORE_KILLED,
   STORE_PAUSED,

@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts one chosen prewrite or commit in doubt, as part of a {@link FlakyProxy}. The client gets no
- * result for it, and its retries are denied, so that a test need not wait for a timeout.
- * Thread-safe.
+ * A {@link FlakyProxy} interceptor that makes the outcome of one chosen prewrite or commit
+ * undetermined. The client gets no result for the request, and its retries are denied, so that a
+ * test need not wait for a timeout. Thread-safe.
  */
 final class CommitFaults implements ServerInterceptor {
   private static final Error DENIED =

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Expiring keys on a store with API V1, which has no TTLs of its own. */
+/** Tests expiring keys on an API V1 store, which has no native TTL support. */
 @Timeout(180)
 class ExpiringTest {
   private static final Duration MOMENT = Duration.ofMillis(1);
@@ -219,7 +219,10 @@ class ExpiringTest {
     assertThatIllegalArgumentException().isThrownBy(() -> expiring.get(db.raw(), key));
   }
 
-  /** Every later release must read these bytes: deadlines in 2100 and in 1970. */
+  /**
+   * Pins the storage format, which all later releases must be able to read. The deadlines are in
+   * 2100 and in 1970.
+   */
   @Test
   void valuesAndTheirIndexKeepTheirFormat() {
     Expiring fixed = new Expiring(Subspace.of("i"));

@@ -39,7 +39,6 @@ class JavaClientClusterTest {
   private final AtomicInteger refused = new AtomicInteger();
   private final AtomicBoolean ending = new AtomicBoolean();
 
-  /** A short run. */
   @Test
   @Tag("night")
   void writesSurviveAKilledStore() throws Exception {

@@ -153,7 +153,8 @@ abstract class JavaClientTxnCases {
   @Test
   void aPessimisticLockKeepsOtherWritersOutButNoReaders() throws Exception {
     if (apiVersion == ApiVersion.V2) {
-      return; // The client adds the keyspace prefix internally, which hand-made requests bypass.
+      return; // The client adds the keyspace prefix internally, so hand-built requests would lack
+              // it.
     }
     String key = prefix() + 0;
     put(key.substring(0, key.length() - 1), 1, "old");
@@ -291,7 +292,7 @@ abstract class JavaClientTxnCases {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** An attempt that did not get past its prewrite. */
+  /** Thrown when an attempt fails during prewrite. */
   private static final class GaveUpException extends Exception {
     GaveUpException(Exception cause) {
       super(cause);

@@ -2,7 +2,7 @@ package io.rutile.verify.client;
 
 import org.tikv.common.TiConfiguration;
 
-/** Settings of the official Java client. */
+/** Configuration helpers for TiKV's Java client. */
 public final class JavaClients {
   private static final int TIMEOUT_MILLIS = 60_000;
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The application client against a store with API V2. */
+/** Tests the application client against an API V2 store. */
 @Timeout(180)
 class KeyspacesTest {
   private static final Bytes VALUE = Bytes.of("v");

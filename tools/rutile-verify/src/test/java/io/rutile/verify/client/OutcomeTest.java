@@ -67,7 +67,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commits whose deciding request or its response is lost, in a keyspace of a real store. */
+/**
+ * Tests commits whose deciding request, or its response, is lost. Runs in a keyspace of a real
+ * store.
+ */
 @Timeout(180)
 class OutcomeTest {
   private static final String KEYSPACE = "x\0\0\0";
@@ -141,7 +144,8 @@ class OutcomeTest {
   }
 
   /**
-   * The lock TTL outlasts the test, so only settling the transaction can have removed its locks.
+   * The lock TTL outlasts the test, so locks disappear only if the transaction is explicitly
+   * resolved.
    */
   private static List<Arguments> cases(String name, TransactionOptions options, Shape shape) {
     var lasting = Named.of(name, options.withLockTtl(Duration.ofHours(1)));
@@ -166,7 +170,7 @@ class OutcomeTest {
     };
   }
 
-  /** The request that takes the transaction past its commit point, for one of its keys. */
+  /** Matches the request that takes the transaction past its commit point, for one of its keys. */
   private Predicate<Request> deciding(Shape shape) {
     ByteString key = wire(shape == Shape.SECONDARY_OF_TWO ? right : left);
     return request -> {
@@ -282,7 +286,7 @@ class OutcomeTest {
     }
   }
 
-  /** A store polls the safe point only every ten seconds. */
+  /** Runs nightly, because a store polls the safe point only every ten seconds. */
   @Test
   @Tag("night")
   void garbageCollectedCommitIsNotReportedAsRolledBack() {
@@ -295,7 +299,7 @@ class OutcomeTest {
     String newest = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
     long commitTs = db.outcome(newest).orElseThrow();
 
-    // GC overtakes the first call between its check of the safe point and its status check.
+    // GC runs during the first call, between its safe point check and its CheckTxnStatus.
     AtomicBoolean collected = new AtomicBoolean();
     FAULTS.strike(
         request -> {
@@ -413,8 +417,8 @@ class OutcomeTest {
       locking.add(right, 1);
       assertThat(interruptedCommit(locking)).isExactlyInstanceOf(RutileClientException.class);
 
-      // A transaction that is over a second old first asks PD for the safe point, so the interrupt
-      // stops it too.
+      // A transaction that is over a second old first asks PD for the safe point, and is then
+      // stopped by the interrupt before it prewrites. Retry in that case.
       RutileClientException failure;
       do {
         Transaction prewriting = db.begin();

@@ -29,8 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Raw keys. Atomic operations on shared keys must be linearizable. Plain writes may be applied
- * twice, so each batch gets keys of its own and only puts or only deletes them. Thread-safe.
+ * A RawKV workload. Atomic operations on shared keys must be linearizable. Plain writes may be
+ * applied twice, so each batch gets its own keys and either only puts or only deletes them.
+ * Thread-safe.
  */
 final class RawWorkload {
   /** Keeps the history of each key short enough for the checker. */

@@ -45,13 +45,15 @@ final class RecordedTxn {
   final long begunNanos;
   final Map<String, Optional<String>> snapshotReads = new TreeMap<>();
 
-  /** What the keys held just before the commit, according to locks and inserts. */
+  /**
+   * The values that the keys held just before the commit, as observed by locking reads and inserts.
+   */
   final Map<String, Optional<String>> latestReads = new TreeMap<>();
 
   final Map<String, Optional<String>> writes = new TreeMap<>();
   volatile Outcome outcome = Outcome.NOT_COMMITTED;
 
-  /** 0 if it was not reported to the application. */
+  /** The commit_ts, or 0 if it was not reported to the application. */
   long commitTs;
 
   long endedNanos = Operation.OPEN;
@@ -88,7 +90,10 @@ final class RecordedTxn {
         || (writtenWithoutLock.contains(key) && (!pessimistic || scanned));
   }
 
-  /** Runs a few operations. A transaction that writes has a put, which identifies its commit. */
+  /**
+   * Runs a few operations. A transaction that writes always includes a put, whose value identifies
+   * its commit.
+   */
   CompletableFuture<Void> run(Transaction txn) {
     CompletableFuture<Void> all = completedFuture(null);
     for (int steps = 1 + random.nextInt(6); steps > 0; steps--) {

@@ -41,7 +41,10 @@ final class ScanChecks {
     return entries;
   }
 
-  /** The reader must have no other keys under the prefix than those of the model. */
+  /**
+   * Checks random scans against the model. Under the prefix, the reader must have no keys other
+   * than the model's.
+   */
   static void check(
       KeyReader reader, Bytes prefix, NavigableMap<Bytes, Bytes> model, SplittableRandom random) {
     for (int i = 0; i < 24; i++) {

@@ -69,7 +69,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The application client's transactions and snapshots against a real store and PD. */
+/** Tests the application client's transactions and snapshots against a real store and PD. */
 @Timeout(180)
 class TransactionsTest {
   private static final Bytes ONE = Bytes.ofLong(1);
@@ -398,8 +398,8 @@ class TransactionsTest {
     NavigableMap<Bytes, Bytes> model = ScanChecks.entries(prefix, random, 300);
     db.update(txn -> model.forEach(txn::put));
     cluster.split("s/a", false);
-    cluster.split("s/f", true); // Neither of these bounds is an encoded key,
-    cluster.split("s/f\0", true); // and no key lies between them.
+    cluster.split("s/f", true); // Neither this split key nor the next is an encoded key.
+    cluster.split("s/f\0", true); // No key lies between the two.
 
     ScanChecks.check(db.snapshot(), prefix, model, random);
     try (Transaction txn = db.begin()) {
@@ -738,7 +738,7 @@ class TransactionsTest {
     SplittableRandom random = ScanChecks.random();
     Bytes prefix = Bytes.of("r/");
     NavigableMap<Bytes, Bytes> model = ScanChecks.entries(prefix, random, 200);
-    db.raw().get(prefix); // The cache then has the region as it was before the splits.
+    db.raw().get(prefix); // Caches the region before the splits.
     cluster.split("r/a", true);
     cluster.split("r/m", true);
     db.raw().putAll(model);

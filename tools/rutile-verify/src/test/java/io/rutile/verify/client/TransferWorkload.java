@@ -27,8 +27,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Transfers that leave no receipt, so that repeating or losing one changes the balances. A ledger
- * records the reported outcomes, and must match the balances in the end. Thread-safe.
+ * A workload of transfers that write nothing but the balances, so that a repeated or lost transfer
+ * changes the result. A ledger records the reported outcomes, and must match the final balances.
+ * Thread-safe.
  */
 final class TransferWorkload {
   /**
@@ -43,7 +44,7 @@ final class TransferWorkload {
   private final List<Sequence> sequences;
   private final Consumer<String> probes;
 
-  /** For each thread with an unsettled transfer, a timestamp that is not above its start ts. */
+  /** A lower bound on the start_ts of each thread's unfinished transfer. */
   private final Map<Thread, Long> open = new ConcurrentHashMap<>();
 
   private final AtomicLong recentTs;

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Checks the reported outcomes of transactions against a watch of their keys, and then checks
- * snapshot isolation. The watch settles the undetermined commits, and the reads validate the watch.
+ * snapshot isolation. The watch shows whether undetermined commits took effect, and the reads
+ * validate the watch.
  */
 final class TxnHistory {
   private record Version(long commitTs, String key, Optional<String> value) {}
@@ -83,7 +84,8 @@ final class TxnHistory {
             txn.endedNanos));
     writes.forEach((key, value) -> written.add(new Version(commitTs, key, value)));
     if (commitTs != 0) {
-      // Locks and inserts hold until the commit, so they amount to a snapshot just before it.
+      // Locking reads and inserts stay valid until the commit, so they are equivalent to a snapshot
+      // read just before it.
       history.add(
           new Transaction(
               commitTs - 1, 0, txn.latestReads, Map.of(), Long.MIN_VALUE, Long.MIN_VALUE));

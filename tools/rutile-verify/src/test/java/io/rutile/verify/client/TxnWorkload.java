@@ -30,12 +30,12 @@ final class TxnWorkload {
 
   final Queue<RecordedTxn> recorded = new ConcurrentLinkedQueue<>();
 
-  /** No GC safe point above this has been sent to PD. */
+  /** An upper bound on the GC safe points that have been sent to PD. */
   final AtomicLong safePoint = new AtomicLong();
 
   private final Consumer<String> probes;
 
-  /** For each thread in a transaction, a timestamp that is not above its start ts. */
+  /** A lower bound on the start_ts of each thread's open transaction. */
   private final Map<Thread, Long> open = new ConcurrentHashMap<>();
 
   private final AtomicLong recentTs;
@@ -105,7 +105,10 @@ final class TxnWorkload {
     }
   }
 
-  /** Some transactions stay in doubt, for other clients to resolve. */
+  /**
+   * Asks for the outcome half of the time. The other transactions stay undetermined, for other
+   * clients to resolve.
+   */
   private static void settle(
       Rutile db, UndeterminedException doubt, Attempts attempts, Random random) {
     attempts.end(Outcome.UNDETERMINED);
@@ -116,7 +119,9 @@ final class TxnWorkload {
     }
   }
 
-  /** Returns false after a rollback. */
+  /**
+   * Runs a transaction with explicit begin and commit calls. Returns false if it was rolled back.
+   */
   private boolean byHand(Rutile db, TransactionOptions options, Attempts attempts, Random random) {
     try (Transaction txn =
         random.nextBoolean() ? db.begin(options) : db.beginAsync(options).join()) {

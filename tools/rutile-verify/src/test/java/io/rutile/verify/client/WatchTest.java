@@ -45,10 +45,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client's watches against a running store. Each test has a prefix of its own. */
+/** Tests the client's watches against a running store. Each test uses its own key prefix. */
 @Timeout(120)
 class WatchTest {
-  /** So long that nothing arrives unless the store advances the resolved ts on demand. */
+  /** Intervals so long that nothing arrives unless the store advances the resolved ts on demand. */
   private static final Map<String, String> NO_PERIODIC_RESOLVED_TS =
       Map.of("cdc.min-ts-interval", "1h", "resolved-ts.advance-ts-interval", "1h");
 
@@ -168,7 +168,7 @@ class WatchTest {
   }
 
   /**
-   * The flashback takes many Raft entries, and the first of them makes the watch ask for a resolved
+   * The flashback spans many Raft entries, and the first of them makes the watch request a resolved
    * ts.
    */
   @Test

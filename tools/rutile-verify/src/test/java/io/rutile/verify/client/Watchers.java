@@ -61,7 +61,7 @@ final class Watchers {
     }
   }
 
-  /** Every watch has delivered all changes up to this timestamp. */
+  /** Returns a timestamp up to which every watch has delivered all changes. */
   synchronized long checkpoint() {
     try {
       for (var next = polled.poll(Duration.ZERO);

@@ -21,7 +21,7 @@ class ClusterSimTest {
   private static final int FEW = 4;
   private static final int MANY = 60;
 
-  /** Probes that even a few seeds reach. The nightly run must reach all. */
+  /** Probes that even a few seeds reach. The nightly run must reach every probe. */
   private static final List<String> EVERY_RUN =
       List.of(
           "store crashed",

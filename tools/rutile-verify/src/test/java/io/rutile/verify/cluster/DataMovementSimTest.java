@@ -27,7 +27,10 @@ class DataMovementSimTest {
     assertThat(second.probes()).hasToString(first.probes().toString());
   }
 
-  /** A long run must reach every pair and probe, and runs extra seeds until it has. */
+  /**
+   * A long run must reach every pair and probe, and runs a limited number of extra seeds if any are
+   * missing.
+   */
   @Test
   void invariantsHoldAndEveryPairIsReached() {
     long first = Long.getLong("rutile.from", 1);

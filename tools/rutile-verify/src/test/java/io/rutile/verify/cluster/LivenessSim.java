@@ -33,7 +33,8 @@ public final class LivenessSim {
   private static final byte[] KEY = {'k'};
 
   /**
-   * Applies in either direction, so two clocks can differ by almost the 10% that leases allow for.
+   * The drift applies in either direction, so two clocks can differ by almost the 10% that leases
+   * allow for.
    */
   private static final double DRIFT_MAX = 0.045;
 
@@ -66,7 +67,7 @@ public final class LivenessSim {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
             .with("raftstore.hibernate-regions", random.nextBoolean())
-            // With faults this frequent, a timeout that may grow stays high and rarely expires.
+            // Faults are so frequent that an adaptive timeout stays high and rarely expires.
             .with("raftstore.store-liveness-max-timeout", seed % 3 == 0 ? "8s" : "0s")
             .with("raftstore.store-io-pool-size", random.nextInt(2));
     try {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** Steps for scripted scenarios on a {@link SimCluster} whose PD schedules nothing by itself. */
+/** Helpers for scripted scenarios on a {@link SimCluster} whose PD schedules nothing by itself. */
 final class ScriptedCluster {
   private final SimCluster cluster;
   private final long timeout;

@@ -36,7 +36,7 @@ final class StallChecks {
     this.cluster = cluster;
   }
 
-  /** Records a write of {@code key} and of its first letter. */
+  /** Records a write that puts two keys: {@code key}, and its first letter. */
   void onWrite(String key, CompletionStage<?> result) {
     writes.put(key, result.toCompletableFuture());
   }

@@ -101,7 +101,10 @@ final class StallSim {
     }
   }
 
-  /** Each round draws its own mix, since a rare sequence needs most other events to be absent. */
+  /**
+   * Each round picks its own mix of events, since a rare sequence occurs only if most other events
+   * are absent.
+   */
   private void disturb() {
     List<String> threads = List.of(pick(THREADS), pick(THREADS), pick(THREADS));
     List<Runnable> mix = new ArrayList<>();
@@ -187,7 +190,7 @@ final class StallSim {
     }
   }
 
-  // The workload. Any request may be refused, and none is retried.
+  // The workload. Any request may be rejected, and none is retried.
 
   /**
    * Writes two keys. The unique key reveals a lost write, and the overwritten key reveals a write

@@ -55,7 +55,7 @@ class DashboardsTest {
           "PD_tidb_handle_requests_duration", "TiDB has this metric",
           "PD_etcd_network_peer_latency", "there is no other member; EtcdClientTest has some");
 
-  /** The dashboard and alerts that ship with Rutile. */
+  /** The directory of the dashboard and alerts that ship with Rutile. */
   private static final Path OWN = Path.of("../../metrics");
 
   private static final Pattern SELECTOR = Pattern.compile("\\b[a-z]+_[a-z0-9_]+\\{[^{}]*}");

@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** The metric names in the servers' code, including those that appear only after some event. */
+/**
+ * Collects the metric names in the servers' code, including metrics that are exported only after
+ * some event.
+ */
 final class MetricLiterals {
   private static final Pattern METRIC =
       Pattern.compile("(?:tikv|pd|rutile|etcd|grpc|process|raft_engine)(?:_[a-z0-9]+)+");

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /**
  * Generates the reference page for the {@link PairTable}, and lists the RPCs that need no row in
- * it.
+ * the table.
  */
 final class PairsReference {
   /**

@@ -20,9 +20,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What applications can rely on in a set of classes: for each public type, one signature per
- * supertype and per accessible member, inherited members included. A later API is compatible if it
- * has every signature, and asks no more of the types that applications can implement.
+ * The public API of a set of classes. For each public type, it holds one signature per supertype
+ * and per accessible member, including inherited members. A later API is compatible if it has every
+ * signature, and adds no requirement to the types that applications can implement.
  *
  * <p>japicmp 0.27 is no substitute: it accepts a type that becomes sealed, an annotation element
  * that loses its default, and a change to a nested or array type argument.
@@ -138,7 +138,8 @@ record PublicApi(SortedMap<String, SortedSet<String>> types) {
   }
 
   /**
-   * The methods that a subtype must implement, or the elements that an annotation must be given.
+   * Adds the methods that a subtype must implement, or the annotation elements that have no
+   * default.
    */
   private static void addRequirements(Class<?> type, Set<String> signatures) {
     List<Method> methods = new ArrayList<>(List.of(type.getMethods()));
@@ -168,7 +169,7 @@ record PublicApi(SortedMap<String, SortedSet<String>> types) {
         + (Modifier.isStatic(modifiers) ? "static " : "");
   }
 
-  /** The JDK's types are unambiguous without their packages. */
+  /** Returns the type's name. JDK types are unambiguous without their packages. */
   private static String name(Type type) {
     return type.getTypeName().replaceAll("\\bjava\\.(?:[a-z]+\\.)+", "");
   }

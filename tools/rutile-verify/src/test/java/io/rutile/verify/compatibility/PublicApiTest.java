@@ -77,7 +77,7 @@ class PublicApiTest {
     assertThat(breaks(Released.class, Extended.class)).isEmpty();
   }
 
-  /** Compares two types as if they were versions of one. */
+  /** Compares two types as if they were two versions of the same type. */
   private static List<String> breaks(Class<?> before, Class<?> after) {
     return renamed(after).breaksSince(PublicApi.parse(renamed(before).lines()));
   }

@@ -119,8 +119,8 @@ class ReferencePagesTest {
   }
 
   /**
-   * PD's settings are changed through {@code pd-ctl config}, and do not declare whether they can
-   * change online.
+   * Renders a settings page. {@code markOnline} is false for PD, whose settings are changed through
+   * {@code pd-ctl config} and do not declare whether they can change online.
    */
   private static String settings(ConfigMapper<?> mapper, String original, boolean markOnline) {
     StringBuilder page =

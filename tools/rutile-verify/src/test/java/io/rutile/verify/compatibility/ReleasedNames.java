@@ -8,8 +8,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The append-only lists of names that releases have offered, one name per line. With {@code
- * -Drutile.release=VERSION} the current names are added to them. Nothing ever removes a line.
+ * Append-only lists of the names that past releases have exposed, one name per line. {@code
+ * -Drutile.release=VERSION} adds the current names. Lines are never removed.
  */
 final class ReleasedNames {
   static final Path FOLDER = Path.of("src/test/resources/released");

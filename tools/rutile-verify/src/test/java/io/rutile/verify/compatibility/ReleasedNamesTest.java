@@ -22,9 +22,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Every command, flag, setting, HTTP path, RPC and metric of a release still exists. Paths and RPCs
- * are read from the reference, which {@link ReferencePagesTest} keeps equal to the code. {@link
- * DashboardsTest} also checks that a running cluster exports the metrics.
+ * Checks that every command, flag, setting, HTTP path, RPC and metric of a past release still
+ * exists. Paths and RPCs are read from the reference pages, which {@link ReferencePagesTest} keeps
+ * in sync with the code. {@link DashboardsTest} also checks that a running cluster exports the
+ * metrics.
  */
 class ReleasedNamesTest {
   private static final Path REFERENCE = Path.of("../../docs/reference");
@@ -69,7 +70,10 @@ class ReleasedNamesTest {
         .isEmpty();
   }
 
-  /** Hidden commands are internal. Hidden flags count: they exist for users' scripts. */
+  /**
+   * Skips hidden commands, which are internal. Hidden flags are included, because they exist for
+   * users' scripts.
+   */
   private static void addCommand(String name, CommandLine command, Set<String> names) {
     if (command.getCommandSpec().usageMessage().hidden()) {
       return;

@@ -127,8 +127,8 @@ final class Convergence {
   }
 
   /**
-   * A region's expected data. An unacknowledged write must be atomic, so the first replica's
-   * default CF determines whether it is expected everywhere.
+   * Returns a region's expected data. An unacknowledged write must be atomic, so the first
+   * replica's default CF determines whether it is expected everywhere.
    */
   private Map<String, String> expected(Region region) {
     Peer first = region.getPeers(0);

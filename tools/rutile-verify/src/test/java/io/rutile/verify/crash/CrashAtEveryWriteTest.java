@@ -13,12 +13,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Repeats an operation, crashing one point later each time, until it ends before the crash. The
- * cluster must restart, converge and keep all acknowledged data, also through a later blackout.
+ * Repeats an operation, crashing one point later each time, until the operation completes before
+ * the crash point. The cluster must restart, converge and keep all acknowledged data, even after a
+ * later power loss on all stores.
  */
 class CrashAtEveryWriteTest {
   /**
-   * Even the shortest operation has more crash points. Fewer would mean that writes bypass them.
+   * Even the shortest operation has more crash points than this. Fewer would mean that some writes
+   * bypass the crash points.
    */
   private static final int MIN_POINTS = 10;
 
@@ -57,7 +59,7 @@ class CrashAtEveryWriteTest {
   }
 
   /**
-   * The kinds of outage rotate over the points, so four consecutive seeds try each kind at every
+   * The outage type rotates from point to point, so four consecutive seeds try each type at every
    * point.
    */
   @Tag("night")

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * point. There is a point just before and just after each write to the engine or the Raft log, and
  * after each change to a file. Owned by: the simulation's thread.
  *
- * <p>Every method of a storage interface is a write unless it is listed as a read, so neither a new
- * call nor a new method needs a change here.
+ * <p>Every method of a storage interface counts as a write unless it is listed as a read, so new
+ * calls and new write methods are covered automatically.
  */
 final class CrashPoints {
   private static final Set<String> READS =
@@ -70,7 +70,7 @@ final class CrashPoints {
   private int countdown;
   private @Nullable Crash unwinding;
 
-  /** Crashes at the given point from now, counted from 1. */
+  /** Schedules a crash at the given point, counting from 1 at the next point. */
   void arm(int point) {
     countdown = point;
   }
@@ -99,14 +99,14 @@ final class CrashPoints {
             }));
   }
 
-  /** Makes a change to one of a store's files. */
+  /** Applies a change to one of a store's files, followed by a crash point. */
   void file(int store, Path path, String name, Runnable write) {
     stopIfDead(store);
     write.run();
     pass(store, "after ", name + " of " + path);
   }
 
-  /** Throws a crash that a future has swallowed. */
+  /** Rethrows a crash that a future has swallowed. */
   void rethrow() {
     if (unwinding != null) {
       throw unwinding;

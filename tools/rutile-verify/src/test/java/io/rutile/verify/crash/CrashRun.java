@@ -104,7 +104,10 @@ final class CrashRun {
     return Integer.parseInt(top.substring(top.indexOf('-') + 1));
   }
 
-  /** The crash, with the stack of the write; null until the point is reached. */
+  /**
+   * Returns the crash, whose stack trace shows the write, or null if the point has not been
+   * reached.
+   */
   @Nullable Crash crash() {
     return crash;
   }

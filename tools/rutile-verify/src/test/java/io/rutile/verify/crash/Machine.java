@@ -22,7 +22,7 @@ import io.rutile.store.testing.SimCluster;
 import io.rutile.store.testing.SimDisk;
 import java.nio.file.Path;
 
-/** One process of a store: its storage, with crash points around it, and its importer. */
+/** One incarnation of a store: its storage, wrapped in crash points, and its importer. */
 final class Machine implements SimCluster.Upper {
   private static final long MEMORY_BYTES = 64 << 20;
 
@@ -45,7 +45,7 @@ final class Machine implements SimCluster.Upper {
     return importer;
   }
 
-  /** Uploads an SST unless the store has it. */
+  /** Uploads an SST unless the store already has it. */
   void upload(SSTMeta file, byte[] contents) {
     try (Upload upload = importer.upload(file)) {
       upload.write(ByteString.copyFrom(contents));

@@ -7,7 +7,10 @@ import io.rutile.store.testing.SimCluster;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/** The life-cycle operations. Each sets up a cluster, calls {@link CrashRun#begin} and acts. */
+/**
+ * The region lifecycle operations under test. Each sets up a cluster, calls {@link CrashRun#begin},
+ * and then performs the operation.
+ */
 enum Operation {
   BOOTSTRAP(Operation::bootstrap),
   SPLIT(Operation::split),
@@ -150,7 +153,7 @@ enum Operation {
         () -> operator.put("a", "again"));
   }
 
-  /** Three stores, and one region with data and {@code replicas} replicas. */
+  /** Creates three stores, and one region with data and {@code replicas} replicas. */
   private static void setUp(CrashRun run, Operator operator, int replicas) {
     for (int store = 0; store <= LAST; store++) {
       run.addStore();
@@ -167,7 +170,10 @@ enum Operation {
     run.begin();
   }
 
-  /** The last store misses an event and so much of the log that it needs a snapshot. */
+  /**
+   * Partitions the last store while {@code event} runs, and until it is so far behind that it needs
+   * a snapshot.
+   */
   private static void miss(CrashRun run, Operator operator, Runnable event) {
     new Convergence(run, operator).await();
     SimCluster cluster = run.cluster();

@@ -46,8 +46,9 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32;
 
 /**
- * Acts as PD and as a client. Each method returns once it has taken effect, despite any crash.
- * Every admin request is surrounded by writes, so that some are in flight at the crash.
+ * Drives the cluster, acting as both PD and a client. Each method returns once its request has
+ * taken effect, despite any crash. Every admin request is surrounded by writes, so that some are in
+ * flight at the crash.
  */
 final class Operator {
   private final CrashRun run;
@@ -81,7 +82,10 @@ final class Operator {
     return ingested;
   }
 
-  /** Uploads SSTs to the leader, whose importer sends them to the other replicas and proposes. */
+  /**
+   * Uploads SSTs to the leader, whose importer sends them to the other replicas and proposes the
+   * ingest.
+   */
   void ingest(String key, String value) {
     ingested.add(key);
     byte[] sst = sst(key, value);
@@ -126,7 +130,7 @@ final class Operator {
     }
   }
 
-  /** Prepares a flashback, or with 0 finishes it. */
+  /** Prepares a flashback, or finishes it if {@code startTs} is 0. */
   void setFlashback(String key, long startTs) {
     call("a flashback command", key, (store, at) -> store.setFlashback(at, startTs));
   }

@@ -10,7 +10,10 @@ enum Outage {
   KILL(false, false),
   /** The machine loses power, and every unsynced write is lost. */
   POWER_CUT(true, true),
-  /** The machine loses power after the Raft log and the files' names happened to reach the disk. */
+  /**
+   * The machine loses power after the Raft log and the directory entries happened to reach the
+   * disk.
+   */
   POWER_CUT_LOSING_ENGINE_WRITES(true, false),
   /** The machine loses power after the engine's WAL happened to reach the disk. */
   POWER_CUT_LOSING_LOG_WRITES(false, true),
@@ -39,7 +42,7 @@ enum Outage {
     }
   }
 
-  /** Chooses none or all of the unsynced writes. */
+  /** A fake random generator that keeps either none or all of the unsynced writes. */
   private record Survivors(boolean none) implements RandomGenerator {
     @Override
     public int nextInt(int bound) {

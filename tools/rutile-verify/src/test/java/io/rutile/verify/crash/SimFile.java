@@ -40,7 +40,7 @@ final class SimFile {
     contents = durable;
   }
 
-  /** A file's attributes, or a view of them. Only its kind and size are simulated. */
+  /** Returns a file's attributes, or a view of them. Only the file type and size are simulated. */
   static <T> T attributes(Class<T> type, boolean directory, long size) {
     return type.cast(
         Proxy.newProxyInstance(

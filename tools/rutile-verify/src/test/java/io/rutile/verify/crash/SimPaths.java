@@ -14,7 +14,10 @@ import java.nio.file.spi.FileSystemProvider;
 import java.util.Arrays;
 import java.util.Set;
 
-/** The paths of {@link SimFiles}. They borrow their syntax from the platform's paths. */
+/**
+ * The file system behind the paths of {@link SimFiles}. Path syntax is delegated to the platform's
+ * paths.
+ */
 final class SimPaths extends FileSystem {
   private final SimFiles files;
 

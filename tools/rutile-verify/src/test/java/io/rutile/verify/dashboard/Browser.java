@@ -100,7 +100,9 @@ final class Browser implements AutoCloseable {
         .untilAsserted(() -> check.accept(assertThat(text(selector)).as(text("body"))));
   }
 
-  /** Exceptions and violations of the content security policy, but not failed requests. */
+  /**
+   * Returns uncaught exceptions and content security policy violations, but not failed requests.
+   */
   List<String> scriptErrors() {
     return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
         .map(LogEntry::getMessage)

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The archive for TiUP, unpacked and started as {@code tiup cluster} does it. It contains the same
+ * Unpacks the TiUP archive and starts it the way {@code tiup cluster} does. It contains the same
  * directory as the plain archive.
  */
 @Tag("night")

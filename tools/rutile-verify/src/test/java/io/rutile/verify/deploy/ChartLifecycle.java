@@ -28,7 +28,8 @@ final class ChartLifecycle {
   }
 
   /**
-   * The tag {@code previous} has the distribution of {@code -Drutile.previous}, or else this build.
+   * Returns the mounts for the image tag {@code previous}, which holds the distribution named by
+   * {@code -Drutile.previous}, or this build if that is unset.
    */
   static Map<String, List<String>> images(Pods pods) throws Exception {
     String launcher = System.getProperty("rutile.previous", "");

@@ -38,7 +38,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Each key has one writer, since TiKV's clients may apply a raw put twice.
  */
 final class ClientSession {
-  /** Keys begin with a number below this one, so that they can be split into that many regions. */
+  /**
+   * Each key begins with a shard number below this, so that the keys can be split into that many
+   * regions.
+   */
   static final int SHARDS = 4;
 
   private static final long PAUSE_MILLIS = 100;
@@ -145,7 +148,10 @@ final class ClientSession {
     }
   }
 
-  /** Stops, checks the history against what a direct client reads, and returns the final lists. */
+  /**
+   * Stops the session, checks its history against what a direct client reads, and returns the final
+   * lists.
+   */
   Map<String, List<String>> check(Rutile direct) throws Exception {
     stop.countDown();
     rounds.get();

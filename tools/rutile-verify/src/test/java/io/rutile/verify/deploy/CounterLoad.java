@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client for a pod. Each transaction increments counters in several regions, and prints when it
- * ended and how many milliseconds it took. A failed request is printed too. A wrong count ends the
- * process.
+ * A client workload that runs in a pod. Each transaction increments counters in several regions,
+ * and prints its end time and its latency in milliseconds. Failures are printed too. A wrong count
+ * ends the process.
  */
 final class CounterLoad {
   private static final List<Bytes> KEYS = List.of(Bytes.of("a"), Bytes.of("s"), Bytes.of("z"));
@@ -23,7 +23,7 @@ final class CounterLoad {
   private CounterLoad() {}
 
   public static void main(String[] args) {
-    Security.setProperty("networkaddress.cache.ttl", "1"); // pods change their addresses
+    Security.setProperty("networkaddress.cache.ttl", "1"); // Pod addresses change on restart.
     try (Rutile db = connect(args[0])) {
       long acknowledged = 0;
       int unknown = 0;

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Checks that unmodified clients work through the gateway during faults. They run in a network
- * namespace whose only way out is a port-forward, on a port number that the gateway does not know.
+ * Checks that unmodified clients work through the gateway during faults. The clients run in a
+ * network namespace whose only route out is a port-forward, on a port number that the gateway does
+ * not know.
  */
 @Tag("night")
 class GatewayClientsTest {

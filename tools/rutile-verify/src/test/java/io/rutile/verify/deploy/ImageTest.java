@@ -137,7 +137,10 @@ class ImageTest {
         List.of("/bin/sh", "/usr/local/bin/operator-" + component + ".sh"));
   }
 
-  /** Version 2 has no start script: everything is in the file, and the servers listen on IPv6. */
+  /**
+   * Operator v2 has no start script: all settings are in the config file, and the servers listen on
+   * IPv6.
+   */
   @Test
   void operatorV2StartsAClusterFromConfigurationFiles() throws Exception {
     assumeTrue(Files.exists(Path.of("/proc/net/if_inet6")), "the kernel has no IPv6");

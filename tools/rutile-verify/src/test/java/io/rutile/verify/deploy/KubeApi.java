@@ -12,8 +12,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The Kubernetes API, through the socket of {@code kubectl proxy}, which crosses network
- * namespaces.
+ * A Kubernetes API client. It uses the Unix socket of {@code kubectl proxy}, which is reachable
+ * across network namespaces.
  */
 record KubeApi(Path socket) {
   static final String NAMESPACE = "/api/v1/namespaces/test/";

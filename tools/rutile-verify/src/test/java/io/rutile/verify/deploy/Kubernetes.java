@@ -78,7 +78,10 @@ final class Kubernetes implements AutoCloseable {
     return api;
   }
 
-  /** Splits {@code words} at spaces, but not {@code more}. The command must succeed. */
+  /**
+   * Runs kubectl, which must succeed. {@code words} is split at spaces, whereas {@code more} is
+   * passed as is.
+   */
   String kubectl(String words, Object... more) throws IOException, InterruptedException {
     return Programs.run(command("kubectl " + words, more).toArray());
   }
@@ -112,7 +115,9 @@ final class Kubernetes implements AutoCloseable {
         .toList();
   }
 
-  /** Kills pods of the chart, and deletes them with their claims, as the manual says. */
+  /**
+   * Kills pods of the chart and deletes them with their claims, following the documented procedure.
+   */
   void loseVolumes(String... names) throws IOException, InterruptedException {
     Stream.of(names).forEach(name -> pod(name).breakDown());
     kubectl(
@@ -120,7 +125,7 @@ final class Kubernetes implements AutoCloseable {
         Stream.of(names).flatMap(name -> Stream.of("pvc/data-" + name, "pod/" + name)).toArray());
   }
 
-  /** Adds an assertion that every later {@link #await} repeats. */
+  /** Adds an assertion that every later {@link #await} checks on each poll. */
   void always(Runnable invariant) {
     invariants.add(invariant);
   }

@@ -20,9 +20,9 @@ final class LoadedCluster {
   private final Pod client;
 
   /**
-   * From now on, two PD members and two stores must always be serving.
+   * Starts the load. From then on, at least two PD members and two stores must always be serving.
    *
-   * @param members PD's Service, and the prefix of its pods
+   * @param members the name of PD's Service, which is also the prefix of its pods
    * @param stores the prefix of the stores' pods
    */
   LoadedCluster(Kubernetes kubernetes, String members, String stores) throws IOException {

@@ -14,7 +14,7 @@ record Manifests(List<JsonNode> objects) {
   static final Path CHART = Programs.PROJECT.resolve("deploy/helm/rutile");
   static final Path RELEASED_CHART = Path.of("src/test/resources/released/chart");
 
-  /** Takes values in the syntax of {@code --set}. */
+  /** Renders a chart. {@code values} uses the syntax of {@code --set}. */
   static Manifests render(Path chart, String values) throws IOException, InterruptedException {
     List<JsonNode> objects = new ArrayList<>();
     String yaml = Programs.run("helm", "template", "db", chart, "-n", "test", "--set", values);

@@ -104,7 +104,8 @@ class OperatorInteropTest {
   }
 
   /**
-   * @param helper a program, and after a colon its path in the image {@code helper}
+   * @param helper {@code PROGRAM:PATH}, where PATH is the program's location in the image {@code
+   *     helper}
    */
   private void install(String property, String helper, String commandLine) throws Exception {
     String programs = System.getProperty(property, "");

@@ -21,7 +21,10 @@ import tools.jackson.databind.json.JsonMapper;
  * child does.
  */
 record Pod(Process process, String address, Path log) {
-  /** Empty until the process has entered the image, and after it has ended. */
+  /**
+   * Returns the container's PID 1, or empty before it has entered the image and after it has
+   * exited.
+   */
   private Optional<ProcessHandle> init() {
     return process
         .children()

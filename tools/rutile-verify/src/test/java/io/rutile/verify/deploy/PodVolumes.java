@@ -15,7 +15,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Prepares the directories that a pod mounts. They are not updated while its container runs. */
 record PodVolumes(Pods pods, KubeApi api, JsonNode pod) {
-  /** A container's mounts, as {@link Pods} takes them. */
+  /** Returns a container's mounts, in the format that {@link Pods} expects. */
   List<String> mounts(JsonNode container) throws IOException {
     List<String> mounts = new ArrayList<>();
     for (JsonNode mount : container.path("volumeMounts")) {

@@ -87,7 +87,7 @@ final class Pods implements AutoCloseable {
         onNetwork(server, "-b", GATEWAY, "-p", port, "-d", volume(volume)));
   }
 
-  /** The command line that runs a program of this machine on the pods' network. */
+  /** Returns the command line that runs a host program on the pods' network. */
   List<Object> onNetwork(Object... command) {
     return Stream.concat(Stream.of("nsenter", "-t", network.pid(), "-n"), Stream.of(command))
         .toList();

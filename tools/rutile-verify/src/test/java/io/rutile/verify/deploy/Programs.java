@@ -13,17 +13,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs the packaging scripts and other programs of this machine. */
+/** Runs the packaging scripts and other host programs. */
 final class Programs {
   static final Path PROJECT = Path.of("../..").toAbsolutePath().normalize();
   static final Path DISTRIBUTION = PROJECT.resolve("tools/rutile-cli/target/rutile");
 
-  /** Servers that live for seconds gain nothing from the optimizing compiler. */
+  /** Disables the optimizing compiler, from which short-lived servers gain nothing. */
   static final String QUICK_START = "RUTILE_JAVA_OPTS=-XX:TieredStopAtLevel=1";
 
   private Programs() {}
 
-  /** How a program ended; {@code output} includes its standard error. */
+  /** A program's exit code and output, including its standard error. */
   record Result(int exitCode, String output) {}
 
   static Result attempt(Object... command) throws IOException, InterruptedException {
@@ -32,7 +32,7 @@ final class Programs {
     return new Result(process.waitFor(), output);
   }
 
-  /** The output of a program that must succeed. */
+  /** Runs a program that must succeed, and returns its output. */
   static String run(Object... command) throws IOException, InterruptedException {
     Result result = attempt(command);
     assertThat(result.exitCode()).as("%s: %s", Arrays.toString(command), result.output()).isZero();

@@ -73,7 +73,8 @@ final class ApplyLanes extends ForwardingEngine {
   }
 
   /**
-   * Hashes only the whole groups of an encoded key, so that a row's lock and versions share a lane.
+   * Hashes only the complete memcomparable groups of an encoded key, so that a row's lock and
+   * versions share a lane.
    */
   private static int rowHash(byte[] key) {
     int groups = (key.length - 1) / GROUP_BYTES;

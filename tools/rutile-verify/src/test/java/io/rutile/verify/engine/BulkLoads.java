@@ -35,7 +35,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Data that reaches the engine without a command: restores, Raft snapshots and TiKV's records. */
+/**
+ * Writes data that reaches the engine without a storage command: restores, Raft snapshots and
+ * records written by TiKV.
+ */
 final class BulkLoads {
   private final Fixture f;
   private TreeMap<String, TreeMap<Long, Version>> backup = new TreeMap<>();
@@ -177,7 +180,7 @@ final class BulkLoads {
     f.model.addRecord(key, timestamp);
   }
 
-  /** In API V2 the entry is older than any that a client writes. */
+  /** Adds a RawKV entry. In API V2, it is older than any entry that a client writes. */
   private void addRaw(String key, long ttlSeconds) {
     String value = f.newValue();
     Modify.Put put =
@@ -200,7 +203,7 @@ final class BulkLoads {
     }
   }
 
-  /** Sometimes the store has dropped its old replica first. */
+  /** Installs the entries as a Raft snapshot, sometimes deleting the old replica's data first. */
   private void install(KeyRange range) {
     if (f.oneIn(4)) {
       try (WriteBatch batch = f.stack.engine.newWriteBatch()) {

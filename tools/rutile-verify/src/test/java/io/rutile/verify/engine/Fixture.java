@@ -86,7 +86,7 @@ final class Fixture implements AutoCloseable {
     return ++serial;
   }
 
-  /** A value that no other write has. It is also a table row with one string column. */
+  /** Returns a unique value, which is also a valid table row with one string column. */
   String newValue() {
     int padding = random.nextInt(100) < longValuePercent ? random.nextInt(240, 400) : 0;
     ByteWriter row = new ByteWriter();
@@ -95,7 +95,7 @@ final class Fixture implements AutoCloseable {
         row.writeCompactBytes(bytes("v" + nextSerial() + ".".repeat(padding) + ";")).toByteArray());
   }
 
-  /** The response, which must have no error. */
+  /** Waits for the response, which must have no error. */
   <R extends Message> R succeed(CompletionStage<R> request) {
     R response = stack.await(request);
     if (response.getAllFields().keySet().stream().anyMatch(f -> f.getName().contains("error"))) {

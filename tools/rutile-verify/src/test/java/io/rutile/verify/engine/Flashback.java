@@ -13,7 +13,7 @@ import io.rutile.verify.engine.KeySpace.Run;
 import io.rutile.verify.engine.StoreModel.Version;
 import java.util.List;
 
-/** Flashes a run of keys back to an earlier version. Both requests are sometimes repeated. */
+/** Flashes a range of keys back to an earlier version. Both requests are sometimes repeated. */
 record Flashback(Fixture f, Run run, long toTs, long startTs) {
   static Flashback draw(Fixture f) {
     long toTs = f.random.nextLong(f.model.safePoint(), f.model.now() + 1);

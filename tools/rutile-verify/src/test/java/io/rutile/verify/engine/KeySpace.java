@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 final class KeySpace {
   static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
-  /** Adjacent keys, and the key after them. */
+  /** A run of adjacent keys, and its exclusive end key. */
   record Run(List<String> keys, String end) {
     String start() {
       return keys.getFirst();

@@ -17,9 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that no optimization changes the result of a read. A seeded history of transactions, raw
- * writes, range deletions, restores, snapshots, GC, flushes, compactions and restarts ages the data
- * on RocksDB, with different options after each restart. Every way of reading the data must agree
- * with the model.
+ * writes, range deletions, restores, snapshots, GC, flushes, compactions and restarts runs on
+ * RocksDB, with different options after each restart. Every read path must agree with the model.
  *
  * <p>A seed fixes the operations, options and thresholds, but not the timing of background
  * compactions.

@@ -18,7 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies random operations to a {@link StackUnderTest} and to the model, and checks after each.
+ * Applies random operations to a {@link StackUnderTest} and to the model, and compares them after
+ * each operation.
  */
 final class RandomHistory implements AutoCloseable {
   private record Operation(String name, int weight, Runnable action) {}
@@ -87,7 +88,10 @@ final class RandomHistory implements AutoCloseable {
     operations.add(new Operation(name, weight * (1 + f.random.nextInt(3)), action));
   }
 
-  /** Reads every key, before a later write or compaction can hide a fault. */
+  /**
+   * Wraps an action so that every key is read right after it, before a later write or compaction
+   * can hide a fault.
+   */
   private Runnable thenCheck(Runnable action) {
     return () -> {
       action.run();
@@ -192,7 +196,9 @@ final class RandomHistory implements AutoCloseable {
         f.oneIn(2));
   }
 
-  /** Compactions keep deleted and overwritten records for an open snapshot. */
+  /**
+   * Opens or closes a snapshot. While it is open, compactions keep deleted and overwritten records.
+   */
   private void togglePin() {
     if (pinned == null) {
       pinned = f.stack.engine.snapshot();

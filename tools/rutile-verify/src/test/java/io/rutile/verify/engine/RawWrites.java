@@ -20,7 +20,7 @@ import io.rutile.verify.engine.KeySpace.Run;
 import java.util.List;
 import java.util.Objects;
 
-/** Raw writes of every kind, applied to the store and to the model. */
+/** Applies RawKV writes of every kind to the store and to the model. */
 final class RawWrites {
   private final Fixture f;
   private final int ttlPercent;

@@ -181,7 +181,10 @@ record Resolutions(Fixture f) {
         () -> "writes of transaction " + startTs);
   }
 
-  /** Late messages of a finished transaction must find its records, and change no value. */
+  /**
+   * Sends late requests for a finished transaction. They must find its records, and must not change
+   * any value.
+   */
   void revisit() {
     if (f.model.outcomes.isEmpty()) {
       return;

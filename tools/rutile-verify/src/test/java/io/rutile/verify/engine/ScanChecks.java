@@ -152,7 +152,10 @@ record ScanChecks(Fixture f) {
     }
   }
 
-  /** A full backup has the values; an incremental one has the newest changes, Deletes included. */
+  /**
+   * A full backup contains the current values. An incremental one contains the newest changes,
+   * including Deletes.
+   */
   private void backup(Run run) {
     long toTs = timestampSince(f.model.safePoint());
     long afterTs = f.oneIn(2) ? 0 : f.random.nextLong(f.model.safePoint(), toTs + 1);

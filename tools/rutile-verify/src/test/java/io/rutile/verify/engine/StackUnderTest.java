@@ -218,7 +218,7 @@ final class StackUnderTest implements AutoCloseable {
     return storage.raw();
   }
 
-  /** Runs what is queued, GC included, and returns the response. */
+  /** Runs the queued tasks, including GC, and returns the response. */
   <R> R await(CompletionStage<R> stage) {
     pool.drain();
     CompletableFuture<R> response = stage.toCompletableFuture();
@@ -278,7 +278,9 @@ final class StackUnderTest implements AutoCloseable {
     engine.close();
   }
 
-  /** Reads through a store's own snapshots, and applies writes at once. */
+  /**
+   * A RaftKv that reads through the store's real snapshot classes, and applies writes immediately.
+   */
   private final class Gate implements RaftKv {
     private final RegionHandle handle = new RegionHandle(SingleEngineKv.REGION_ID, 1, 0);
     private long flashbackStartTs;

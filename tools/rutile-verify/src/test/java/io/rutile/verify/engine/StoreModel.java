@@ -46,22 +46,25 @@ final class StoreModel {
     }
   }
 
-  /** A transaction that has left records on these keys: rollbacks if {@code commitTs} is 0. */
+  /**
+   * A finished transaction and the keys on which it left records. {@code commitTs} is 0 if it
+   * rolled back.
+   */
   record Outcome(long startTs, long commitTs, List<String> keys) {}
 
   /** A raw value, which never expires if {@code expireSeconds} is 0. */
   record RawEntry(String value, long expireSeconds) {}
 
-  /** By key and commit_ts. */
+  /** The committed versions, by key and commit_ts. */
   final TreeMap<String, TreeMap<Long, Version>> rows = new TreeMap<>();
 
-  /** Keys whose shared lock admits no further transaction. */
+  /** Keys whose shared lock accepts no new holders. */
   final Set<String> closedToSharers = new HashSet<>();
 
   final List<Outcome> outcomes = new ArrayList<>();
   final TreeMap<String, RawEntry> raw = new TreeMap<>();
 
-  /** By key and start_ts. Only shared locks have several holders. */
+  /** The locks, by key and start_ts. Only shared locks have several holders. */
   private final TreeMap<String, TreeMap<Long, Intent>> locks = new TreeMap<>();
 
   /** The timestamp of each key's newest record, Lock and Rollback records included. */
@@ -109,7 +112,7 @@ final class StoreModel {
     newestRecords.merge(key, timestamp, Math::max);
   }
 
-  /** 0 if the key has no record. */
+  /** Returns the timestamp of the key's newest record, or 0 if it has none. */
   long newestRecordTs(String key) {
     return newestRecords.getOrDefault(key, 0L);
   }
@@ -188,7 +191,7 @@ final class StoreModel {
     return TimeUnit.MILLISECONDS.toSeconds(wallMillis);
   }
 
-  /** Null if the key is absent or has expired. */
+  /** Returns the RawKV value, or null if the key is absent or has expired. */
   @Nullable String rawValue(String key) {
     RawEntry entry = raw.get(key);
     return entry == null || (entry.expireSeconds() != 0 && entry.expireSeconds() <= wallSeconds())

@@ -22,8 +22,8 @@ import java.util.List;
 
 /**
  * Runs transactions up to their prewrite. Mutations are inserts and carry assertions wherever the
- * model allows, so every write also checks whether its keys exist. A careless transaction ignores
- * the model, and must get exactly the errors that the model predicts.
+ * model allows, so every write also checks whether its keys exist. Some transactions ignore the
+ * model, and must get exactly the errors that the model predicts.
  */
 final class Transactions {
   static final long LOCK_TTL_MILLIS = 1000;
@@ -35,7 +35,7 @@ final class Transactions {
     PIPELINED
   }
 
-  /** The typical behavior of an application's transactions. */
+  /** The behavior shared by a series of similar transactions. */
   private record Profile(Style style, Op op, int rollbackPercent, boolean primaryElsewhere) {}
 
   private record Txn(long startTs, String primary, Op op, boolean careless) {}

@@ -59,14 +59,14 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
     return new View(model, readTs, unchecked, needCommitTs);
   }
 
-  /** A row as {@link #rows} lists it. */
+  /** Formats a row the way {@link #rows} does. */
   static String row(String key, String value, long commitTs) {
     return key + "=" + value + (commitTs == 0 ? "" : "@" + commitTs);
   }
 
   /**
-   * The expected row or error of each key, the latter as {@link Fixture#describe} formats it.
-   * Absent keys are omitted.
+   * Returns the expected row or error for each key, with errors formatted by {@link
+   * Fixture#describe}. Absent keys are omitted.
    */
   List<String> rows(List<String> keys, boolean keyOnly) {
     return keys.stream().map(key -> read(key, keyOnly)).filter(Objects::nonNull).toList();

@@ -21,8 +21,8 @@ final class ByteStream {
   private static final int TIMEOUT_SECONDS = 20;
 
   /**
-   * Leaves it to the deadline to detect a hung server. Jazzer instruments classes as they load,
-   * which can block an event loop for longer than the default keepalive timeout.
+   * Channel options under which only the deadline detects a hung server. Jazzer instruments classes
+   * as they load, which can block an event loop for longer than the default keepalive timeout.
    */
   static final ChannelOptions CHANNEL_OPTIONS =
       new ChannelOptions(
@@ -77,7 +77,8 @@ final class ByteStream {
   }
 
   /**
-   * For a stream that outlives a half-close: sends the requests, and cancels at the first response.
+   * Sends the requests, and cancels the call at the first response. For streams that outlive a
+   * half-close.
    */
   static Status firstAnswer(Channel channel, String name, byte[]... requests) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);

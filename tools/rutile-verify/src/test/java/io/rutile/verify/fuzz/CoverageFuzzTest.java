@@ -55,7 +55,7 @@ class CoverageFuzzTest {
         List.of(
             "-Xmx512m",
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1", // C2 would take half of so short a run
+            "-XX:TieredStopAtLevel=1", // C2 compilation would take half of such a short run.
             "-XX:+EnableDynamicAgentLoading",
             "--enable-native-access=ALL-UNNAMED",
             "-D" + JazzerEntry.TARGET + '=' + name,

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** A decoder under test, and the properties that must hold for any input. Used by one thread. */
 interface FuzzTarget extends AutoCloseable {
-  /** Its name in reports and on command lines. */
+  /** Returns the target's name, as used in reports and on command lines. */
   String name();
 
   /** The seed corpus, mostly valid inputs. Each is also checked unmodified. */

@@ -15,14 +15,14 @@ public final class JazzerEntry {
 
   private JazzerEntry() {}
 
-  /** Called once. */
+  /** Called once, before the first input. */
   public static void fuzzerInitialize() {
     // Some targets connect to their own server, which Jazzer would report as request forgery.
     BugDetectors.allowNetworkConnections();
     target = FuzzTargets.named(System.getProperty(TARGET), Path.of(System.getProperty(DIRECTORY)));
   }
 
-  /** Called for each input; whatever it throws is a finding. */
+  /** Called for each input. Jazzer reports any exception as a finding. */
   public static void fuzzerTestOneInput(byte[] input) {
     target.check(input);
   }

@@ -64,7 +64,7 @@ final class Mutator {
     return input;
   }
 
-  /** {@code input[0, to)}, then {@code middle}, then {@code input[from, end)}. */
+  /** Concatenates {@code input[0, to)}, {@code middle} and {@code input[from, end)}. */
   private static byte[] joined(byte[] input, int to, byte[] middle, int from) {
     int tail = input.length - from;
     byte[] out = Arrays.copyOf(input, to + middle.length + tail);

@@ -63,7 +63,7 @@ final class RaftLogTarget implements FuzzTarget {
     }
   }
 
-  /** Strips the zeros of preallocation. */
+  /** Strips the trailing zeros left by preallocation. */
   private static byte[] trimmed(byte[] file) {
     int end = file.length;
     while (end > 0 && file[end - 1] == 0) {

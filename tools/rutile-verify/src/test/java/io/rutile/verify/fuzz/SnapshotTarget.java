@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /**
- * Fuzzes an incoming snapshot's metadata and file contents. It may be delivered only if they match,
- * and a rejected one must leave no files behind.
+ * Fuzzes an incoming snapshot's metadata and file contents. The snapshot may be delivered only if
+ * the two match, and a rejected snapshot must leave no files behind.
  */
 final class SnapshotTarget implements FuzzTarget {
   private final Path directory;

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A finished JVM that ran {@link InterleavingRun}. */
+/** The exit code and output of a JVM that ran {@link InterleavingRun}. */
 record InterleavingProcess(int exitCode, String output) {
   // Lincheck finds hangs itself. These timeouts only end a stuck JVM, and must allow for a busy
   // machine, where Lincheck's spinning threads are many times slower.

@@ -69,7 +69,10 @@ final class InterleavingRun {
     return List.of(new Actor(type.getMethod(method), List.of()));
   }
 
-  /** Runs the scenario once beforehand, or Lincheck would treat class loading as part of it. */
+  /**
+   * Runs the scenario once beforehand, so that Lincheck does not treat class loading as part of the
+   * scenario.
+   */
   private static void loadClasses(Runnable scenario) {
     try {
       scenario.run();

@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Latches, memory locks and write staging under interleavings that Lincheck chooses. */
+/** Tests latches, memory locks and write staging under interleavings that Lincheck chooses. */
 @Tag("night")
 class InterleavingTest {
-  /** Scales with the time that the open-ended simulations get. */
+  /** Scales with the time budget of the nightly simulations. */
   private static final int INTERLEAVINGS =
       Math.max(4_000, 20_000 * Integer.getInteger("rutile.night.seconds", 600) / 600);
 

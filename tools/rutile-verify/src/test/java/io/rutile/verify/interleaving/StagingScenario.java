@@ -79,7 +79,9 @@ public final class StagingScenario implements TwoThreadScenario {
     engine.write(batch, false);
   }
 
-  /** Returns the owner's step. */
+  /**
+   * Checks that a snapshot of the owner's keys is consistent, and returns the step that it shows.
+   */
   private static int read(KvEngine engine, int owner, int atLeast) {
     try (EngineSnapshot snapshot = engine.snapshot()) {
       byte[] state = snapshot.get(Cf.RAFT, key(owner, 0));

@@ -1,8 +1,8 @@
 package io.rutile.verify.interleaving;
 
 /**
- * A scenario over so much code that Lincheck must skip the parts without shared state. Each
- * interleaving gets a new instance, and fails by throwing.
+ * A scenario that covers so much code that Lincheck must skip the classes without shared state.
+ * Each interleaving runs on a new instance, which reports a violation by throwing.
  */
 public interface TwoThreadScenario extends Runnable {
   void first();

@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A running instance of the Go program in {@code src/test/go}, which describes the protocol. */
+/**
+ * A running instance of the Go client program in {@code src/test/go}, whose source documents the
+ * line protocol.
+ */
 final class GoCommits implements AutoCloseable {
   private static final Path SOURCE = Path.of("src/test/go");
   private static final long MINUTES_MAX = 10;

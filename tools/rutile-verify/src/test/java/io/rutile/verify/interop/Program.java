@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A running program of the TiDB ecosystem, whose path a system property gives. */
+/** A running program from the TiDB ecosystem. A system property gives its path. */
 final class Program implements AutoCloseable {
   static final String TIDB = "rutile.tidb";
   static final String BR = "rutile.br";

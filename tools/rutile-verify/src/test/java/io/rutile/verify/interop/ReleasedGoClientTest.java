@@ -89,9 +89,9 @@ class ReleasedGoClientTest {
   private record Rounds(
       ClusterProcesses cluster, Connections connections, List<GoCommits> clients) {
     /**
-     * Commits through a fault, heals the links, and checks the reports against the data.
+     * Commits during a fault, heals the links, and checks the reports against the data.
      *
-     * @param fault is given the leader's store
+     * @param fault injects the fault, given the index of the leader's store
      */
     List<Outcome> run(String name, Duration backoff, IntConsumer fault) throws IOException {
       for (GoCommits client : clients) {

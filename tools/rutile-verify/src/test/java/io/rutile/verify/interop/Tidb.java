@@ -13,7 +13,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A {@code tidb-server} on a cluster. Each call uses a session of its own. */
+/** A {@code tidb-server} running on a cluster. Each call uses a new session. */
 final class Tidb implements AutoCloseable {
   private static final long STATEMENT_MILLIS_MAX = 300_000;
 
@@ -56,7 +56,7 @@ final class Tidb implements AutoCloseable {
     }
   }
 
-  /** The server as a TiCDC sink. */
+  /** Returns the URI for using this server as a TiCDC sink. */
   String sinkUri() {
     return "mysql://root@127.0.0.1:" + port + "/";
   }

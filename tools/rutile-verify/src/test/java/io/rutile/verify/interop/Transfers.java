@@ -59,7 +59,7 @@ final class Transfers implements AutoCloseable {
     return "UPDATE bank.accounts SET balance = balance + " + amount + " WHERE id = " + account;
   }
 
-  /** Transfers so far; throws if one has failed. */
+  /** Returns the number of committed transfers, or throws if a transfer has failed. */
   int committed() {
     running.getNow(null);
     return committed.get();

@@ -22,7 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A discarded stage loses its callback's exception, so chains must end in {@link Async}. */
+/**
+ * Checks that no completion stage is discarded. A discarded stage loses its callback's exception,
+ * so chains must end in {@link Async}.
+ */
 abstract class DiscardedFuturesRules {
   @Test
   void noCallbackStageIsDiscarded() throws IOException {

@@ -150,7 +150,7 @@ class LayeringTest {
   private static final List<String> MAY_BE_NONDETERMINISTIC =
       List.of("io.rutile.base.clock", "io.rutile.bench", "io.rutile.verify");
 
-  // These are nested so that one JVM runs all rules, and imports the product once.
+  // Nested so that all rules run in one JVM, and the product classes are imported only once.
   @Nested
   class PackageOrder extends PackageOrderRules {}
 

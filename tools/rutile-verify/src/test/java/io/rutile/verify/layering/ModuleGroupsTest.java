@@ -15,7 +15,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every module lives in one of five directories, and its directory limits its dependencies. */
+/**
+ * Checks that every module is in one of five group directories, and depends only on the groups that
+ * its own allows.
+ */
 class ModuleGroupsTest {
   private static final Path ROOT = Path.of("../..");
   private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");

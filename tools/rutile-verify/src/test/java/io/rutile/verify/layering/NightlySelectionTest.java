@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The conventions by which {@code bin/night-tests} finds its tests, checked in every build. */
+/**
+ * Checks the conventions that {@code bin/night-tests} relies on to find its tests. Runs in every
+ * build.
+ */
 class NightlySelectionTest {
   private static final Path ROOT = Path.of("../..");
 

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Checks that package dependencies are acyclic, and that the store's follow their layers. */
+/**
+ * Checks that package dependencies are acyclic, and that the store's packages respect their
+ * layering.
+ */
 abstract class PackageOrderRules {
   private static final String STORE = "io.rutile.store";
 

@@ -51,7 +51,7 @@ record BlobTable(long id) {
     return KeyRange.newBuilder().setStart(start()).setEnd(end()).build();
   }
 
-  /** A stored row whose blob differs with the seed and does not compress. */
+  /** Returns a stored row whose blob is incompressible and depends on the seed. */
   static ByteString row(int seed, int blobBytes) {
     byte[] blob = new byte[blobBytes];
     new Random(seed).nextBytes(blob);

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One failover on real processes, for every build. The nightly swarm test has all other faults. */
+/**
+ * Tests one failover between real processes, in every build. The nightly swarm test covers all
+ * other faults.
+ */
 class ClusterFaultTest {
   private static final int STORES = 3;
 

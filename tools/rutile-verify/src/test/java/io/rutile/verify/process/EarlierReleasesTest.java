@@ -22,9 +22,9 @@ import org.tikv.shade.com.google.protobuf.ByteString;
 import org.tikv.txn.KVClient;
 
 /**
- * Opens data directories that killed playgrounds of earlier releases left behind. {@code
- * releases/N.zip} has data format N: 100 raw keys without number 7, 50 transactional ones written
- * twice, of which number 7 was deleted, and the keyspace {@code shop}.
+ * Opens data directories left behind by killed playgrounds of earlier releases. {@code
+ * releases/N.zip} has data format N. It holds 100 raw keys except number 7; 50 transactional keys,
+ * each written twice, of which number 7 was then deleted; and the keyspace {@code shop}.
  */
 class EarlierReleasesTest {
   @TempDir Path directory;

@@ -52,7 +52,7 @@ class HeapSizeTest {
   @EnabledOnOs(OS.LINUX)
   void youngGenerationScalesWithCoresAndIsCappedByMemory(String cores, String limit, long mib)
       throws IOException {
-    // nproc obeys this variable.
+    // The core count is passed in OMP_NUM_THREADS, which nproc honors.
     assertThat(javaOptions("memory-usage-limit = '" + limit + "'", "", cores))
         .contains("-XX:NewSize=" + (mib << 20));
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Coprocessor requests over large rows and wide tables. */
+/** Tests coprocessor requests over large rows and wide tables. */
 @Tag("night")
 class LargeQueriesTest extends LargeRequestsFixture {
   private static final int DAG = 103;

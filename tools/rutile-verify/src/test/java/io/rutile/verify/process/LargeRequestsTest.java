@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Large key-value requests and region lookups. */
+/** Tests large key-value requests and region lookups. */
 @Tag("night")
 class LargeRequestsTest extends LargeRequestsFixture {
   @BeforeAll

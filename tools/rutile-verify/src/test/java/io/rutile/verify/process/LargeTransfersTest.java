@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Debug scans, CDC, backup and import of large rows and many versions. */
+/** Tests debug scans, CDC, backup and import with large rows and many versions. */
 @Tag("night")
 class LargeTransfersTest extends LargeRequestsFixture {
   private static final int VERSIONS = 260;

@@ -115,7 +115,6 @@ class MoveFromTikvTest {
     }
   }
 
-  /** Waits until the bank has made progress. */
   private void awaitProgress(BankWorkload bank) {
     int before = bank.moves();
     await("the bank makes progress", () -> bank.moves() > before + MOVES);

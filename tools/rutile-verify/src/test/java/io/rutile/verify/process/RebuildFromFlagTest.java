@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code pd-server --rebuild-from} as an operator runs it, after PD's data directory is lost. */
+/**
+ * Tests {@code pd-server --rebuild-from} the way an operator runs it after PD's data directory is
+ * lost.
+ */
 @Tag("night")
 class RebuildFromFlagTest {
   private static final Bytes KEY = Bytes.of("key");

@@ -35,7 +35,7 @@ class UnsafeRecoveryProcessTest {
 
   private int runs;
 
-  /** Three loaded stores of which the second and third are killed and never come back. */
+  /** A loaded three-store cluster whose second and third stores have been killed permanently. */
   private static final class Loss implements AutoCloseable {
     final ClusterProcesses cluster;
     final Connections connections;

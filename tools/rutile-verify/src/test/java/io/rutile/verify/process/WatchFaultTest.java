@@ -44,7 +44,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Watches deliver exactly the committed history while regions split and merge and stores fail. */
+/**
+ * Checks that watches deliver exactly the committed history while regions split and merge, and
+ * stores fail.
+ */
 @Tag("night")
 class WatchFaultTest {
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
@@ -61,7 +64,7 @@ class WatchFaultTest {
   private final Queue<Change> prompt = new ConcurrentLinkedQueue<>();
   private volatile boolean writing = true;
 
-  /** Each transaction has a value of its own. */
+  /** A committed write. Each transaction writes a unique value. */
   private record Write(long commitTs, Bytes key, Bytes value) {
     static final Comparator<Write> ORDER =
         Comparator.comparingLong(Write::commitTs).thenComparing(Write::key);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Access control across servers: forwarded calls, failover, restarts and the loss of PD. */
+/** Tests access control across servers: forwarded calls, failover, restarts and the loss of PD. */
 @Tag("night")
 class AccessControlClusterTest {
   private static final int MEMBERS = 3;

@@ -61,7 +61,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Access control on one PD and one store. The first tests are generated from the service
+ * Tests access control on one PD and one store. The first tests are generated from the service
  * definitions and the route tables, so they cover an RPC, field or route as soon as it is added.
  */
 class AccessControlTest {
@@ -71,7 +71,7 @@ class AccessControlTest {
   private static final Map<String, Right> RIGHT_BY_CALLER =
       Map.of("stranger", Right.ANYONE, "alice", Right.KEYS, "root", Right.ADMIN);
 
-  /** Bytes fields of tenants' requests that select no key. */
+  /** Bytes fields in tenants' requests that do not select a key. */
   private static final Set<String> NOT_KEYS =
       Set.of(
           "value",
@@ -175,7 +175,7 @@ class AccessControlTest {
   void oneForeignKeyInAnyFieldIsEnough() throws Exception {
     for (var rpc : rpcs.entrySet()) {
       String name = rpc.getKey();
-      // Scans are narrowed instead.
+      // Scans are narrowed to the tenant's keys instead of being denied.
       if (RpcRights.of(name) != Right.KEYS
           || !name.startsWith("tikvpb.")
           || name.matches(".*/(KvScan|KvScanLock|RawScan)")) {
@@ -441,8 +441,8 @@ class AccessControlTest {
   }
 
   /**
-   * Whether any port serves the RPC. Asserts that each one that does denies the caller and names it
-   * in the error.
+   * Asserts that every port that serves the RPC denies the caller and names it in the error.
+   * Returns whether any port serves the RPC.
    */
   private static boolean isRefused(String caller, String rpc, Message request) throws Exception {
     boolean refused = false;

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Every RPC of the generated services, and requests for them built from their definitions. */
+/** Lists every RPC of the generated services, and builds requests from their definitions. */
 final class AllRpcs {
   private static final int NESTING_MAX = 2;
 

@@ -46,7 +46,7 @@ class BadRequestTest {
 
   @TempDir static Path directory;
 
-  /** The logger to which gRPC would write a stack trace for each such request. */
+  /** The logger to which gRPC would write a stack trace for each invalid request. */
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
   private static final Traces TRACES = new Traces();

@@ -263,7 +263,7 @@ class CoprocessorOverGrpcTest {
   }
 
   /**
-   * Index lookup pushdown needs the rows' region to have its leader on this store, as all do here.
+   * Index lookup pushdown requires this store to lead the rows' region. Here it leads all regions.
    */
   @Test
   void indexLookupPushdownReturnsRows() throws Exception {
@@ -405,7 +405,6 @@ class CoprocessorOverGrpcTest {
     assertThat(answer.getBatchResponses(1).getRegionError().hasRegionNotFound()).isTrue();
   }
 
-  /** A client's cached response is valid until the next write to the region. */
   @Test
   void aCachedResponseIsValidUntilTheNextWrite() throws Exception {
     Request.Builder request = query(timestamp(), 0, 6, 9).setIsCacheEnabled(true);

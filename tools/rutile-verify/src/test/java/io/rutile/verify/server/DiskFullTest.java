@@ -111,7 +111,7 @@ class DiskFullTest {
     return true;
   }
 
-  /** Whether a new transaction is refused because the disk is full. */
+  /** Prewrites a new transaction, and returns whether it was rejected with disk_full. */
   private static boolean prewrite(OneNode.Client client, Context context, long startTs) {
     ByteString key = ByteString.copyFromUtf8("key-of-txn-" + startTs);
     return client
@@ -132,7 +132,10 @@ class DiskFullTest {
         .hasDiskFull();
   }
 
-  /** The error of an import. Lightning stops on DiskSpaceNotEnough, and retries other errors. */
+  /**
+   * Starts an import and returns its error. Lightning stops on DiskSpaceNotEnough, and retries
+   * other errors.
+   */
   private static String importRefusal(OneNode.Client client, Context context) {
     CompletableFuture<String> refusal = new CompletableFuture<>();
     StreamObserver<WriteRequest> stream =

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code tikv-ctl flashback}. Keys that start with a, t and z are in different regions. */
+/** Tests {@code tikv-ctl flashback}. Keys that start with a, t and z are in different regions. */
 class FlashbackCommandTest {
   @TempDir static Path directory;
   private static OneNode node;

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real store whose master keys are in moto's AWS KMS. */
+/** Tests a real store whose master keys are in moto's AWS KMS emulator. */
 @Tag("night")
 class KmsStoreTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -162,8 +162,8 @@ class KmsStoreTest {
   }
 
   /**
-   * Returns the files of the log backup. The KMS is down for every flush after that of the first
-   * write.
+   * Runs a log backup and returns its files. The KMS goes down once the first write has been
+   * flushed.
    */
   private List<LogArchive.LogFile> logAcrossAnOutage(StorageBackend storage, MasterKey master) {
     Map<String, String> items =

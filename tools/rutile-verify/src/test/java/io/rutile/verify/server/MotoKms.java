@@ -18,8 +18,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The AWS KMS of moto. Clients reach it through a proxy, so that it can be down without losing its
- * keys.
+ * Moto's AWS KMS emulator. Clients reach it through a proxy, so that an outage can be simulated
+ * without losing its keys.
  */
 final class MotoKms implements AutoCloseable {
   static final String REGION = "us-east-1";

@@ -179,7 +179,7 @@ class PdLossTest {
   }
 
   private PdClient client() throws Exception {
-    // New connections, since the old ones may be backing off from the PD that was stopped.
+    // Uses new connections, since the old ones may still be backing off after PD was stopped.
     var options = ChannelOptions.of(cluster.as("tikv").identity());
     var channels = cluster.opened(new ChannelPool(options));
     return cluster.opened(

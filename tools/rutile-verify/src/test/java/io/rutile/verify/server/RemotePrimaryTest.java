@@ -20,7 +20,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A prewrite's primary may belong to another region, but the keys that it writes may not. */
+/**
+ * Tests that a prewrite's primary may belong to another region, but the keys that it writes may
+ * not.
+ */
 class RemotePrimaryTest {
   private static final ByteString HERE = ByteString.copyFromUtf8("a");
   private static final ByteString ELSEWHERE = ByteString.copyFromUtf8("z");

@@ -35,7 +35,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import picocli.CommandLine;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Servers with TLS in this JVM, and clients under any certificate name. Used by one thread. */
+/**
+ * Runs servers with TLS in this JVM, and creates clients with any certificate name. Used by one
+ * thread.
+ */
 final class SecuredCluster implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -108,7 +111,7 @@ final class SecuredCluster implements AutoCloseable {
         PdConfig.DEFAULT);
   }
 
-  /** A store with the certificate name "tikv". */
+  /** Starts a store with the certificate name "tikv". */
   StoreNode startStore(String name, PdServer pd, Map<String, String> settings) throws Exception {
     TlsFiles files = as("tikv").identity.files();
     Map<String, String> items = new HashMap<>(settings);
@@ -121,7 +124,7 @@ final class SecuredCluster implements AutoCloseable {
             (reason, cause) -> fatal.add(reason + ": " + cause)));
   }
 
-  /** What {@code pd-ctl access} prints for "root", errors included. */
+  /** Runs {@code pd-ctl access} as "root", and returns its output, including errors. */
   String access(PdServer pd, String words) throws Exception {
     TlsFiles files = as("root").identity.files();
     List<String> arguments = new ArrayList<>(List.of("-u", pd.clientUrl()));

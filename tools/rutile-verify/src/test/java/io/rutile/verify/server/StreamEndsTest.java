@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What every RPC with a request stream does when the client half-closes or cancels it. The expected
+ * Tests how every client-streaming RPC ends when the client half-closes or cancels it. The expected
  * statuses are those of TiKV, PD and etcd, except where docs/compatibility.md lists a difference.
  */
 class StreamEndsTest {

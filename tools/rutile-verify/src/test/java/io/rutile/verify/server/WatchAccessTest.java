@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A tenant's watches under access control. */
+/** Tests a tenant's watches under access control. */
 @Tag("night")
 @Timeout(170)
 class WatchAccessTest {

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Measures one server from outside, on Linux. */
+/** Measures one server's resource use from outside its process. Requires Linux. */
 record ServerProbe(ServerProcess server, Loopback http, Samples samples) {
   static final String CPU = "CPU ms";
   static final String DISK = "disk MiB";
@@ -103,8 +103,8 @@ record ServerProbe(ServerProcess server, Loopback http, Samples samples) {
   }
 
   /**
-   * Leaves out RocksDB's info log, which rotates at a fixed size. A file that is deleted meanwhile
-   * counts as empty.
+   * Returns the size of a file or directory, excluding RocksDB's info log, which rotates at a fixed
+   * size. A concurrently deleted file counts as empty.
    */
   private static long size(File file) {
     File[] children = file.listFiles(child -> !child.getName().startsWith("LOG"));

@@ -32,8 +32,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 
 /**
- * Workloads that run at fixed rates and keep the amount of live data constant. Each has a thread,
- * and numbers its steps. A step that times out is repeated, and a workload that falls behind
+ * Workloads that run at fixed rates and keep the amount of live data constant. Each has its own
+ * thread and numbers its steps. A step that times out is retried, and a workload that falls behind
  * catches up, so every quarter of a run does the same work.
  */
 final class SteadyLoad implements AutoCloseable {
@@ -241,7 +241,7 @@ final class SteadyLoad implements AutoCloseable {
     clients.check();
   }
 
-  /** Stops the workloads, and checks that GC has left the live rows. */
+  /** Stops the workloads, and checks that GC has not removed any live row. */
   void finish() {
     clients.end();
     assertThat(count("row/")).isEqualTo(ROWS);

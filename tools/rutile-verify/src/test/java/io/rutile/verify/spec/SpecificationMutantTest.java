@@ -148,7 +148,10 @@ class SpecificationMutantTest {
                 .contains("LeaseMeansNewest"));
   }
 
-  /** The first violated property, in the smallest model that has a violation; null for none. */
+  /**
+   * Returns the first violated property in the smallest model that has a violation, or null if
+   * there is none.
+   */
   private static @Nullable String withoutRule(String module, String rule) {
     for (String model : List.of("", "Rivals", "Night")) {
       String settings = module + model + ".cfg";

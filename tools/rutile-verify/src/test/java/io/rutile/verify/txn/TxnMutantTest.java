@@ -71,7 +71,9 @@ class TxnMutantTest {
     }
   }
 
-  /** Runs seeds until one has a violation, and describes it; null if none has. */
+  /**
+   * Runs seeds until one has a violation, and returns its description, or null if there is none.
+   */
   private static @Nullable String model(MutantLoader loader, int seeds)
       throws ReflectiveOperationException {
     Class<?> sim = loader.loadClass(TxnSim.class.getName());
