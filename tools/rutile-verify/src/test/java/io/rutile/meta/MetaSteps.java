@@ -44,7 +44,7 @@ public final class MetaSteps implements MetaSim.Listener {
         return steps.trace;
       }
     }
-    throw new AssertionError("no leader gave a stale timestamp in " + SEEDS_MAX + " seeds");
+    throw new AssertionError("no leader allocated a stale timestamp in " + SEEDS_MAX + " seeds");
   }
 
   @Override

@@ -50,7 +50,7 @@ public final class RawFormatProbe {
   private static void check(RawFormat format, byte[] stored) {
     @Nullable RawValue read = format.visible(stored, NEVER);
     if (read == null) {
-      assertThat(format.versioned()).as("only versions say that a key is deleted").isTrue();
+      assertThat(format.versioned()).as("only the versioned format has tombstones").isTrue();
       return;
     }
     byte[] written = stored(format, read.value(), read.expireSeconds());

@@ -154,7 +154,7 @@ abstract class JavaClientTxnCases {
   void aPessimisticLockKeepsOtherWritersOutButNoReaders() throws Exception {
     if (apiVersion == ApiVersion.V2) {
       return; // The client adds the keyspace prefix internally, so hand-built requests would lack
-              // it.
+      // it.
     }
     String key = prefix() + 0;
     put(key.substring(0, key.length() - 1), 1, "old");

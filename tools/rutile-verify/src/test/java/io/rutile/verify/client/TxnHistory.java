@@ -66,7 +66,13 @@ final class TxnHistory {
           case NOT_COMMITTED -> commitTs == 0;
         };
     if (!truthful) {
-      violations.add("outcome: " + txn + " was told " + txn.commitTs + ", the watch " + commitTs);
+      violations.add(
+          "outcome: "
+              + txn
+              + " reported commit_ts "
+              + txn.commitTs
+              + ", but the watch saw "
+              + commitTs);
     }
     Map<String, Optional<String>> writes = commitTs == 0 ? Map.of() : txn.writes;
     Map<String, Long> guards =

@@ -272,7 +272,7 @@ public final class LivenessSim {
         script.read(store, where.toBuilder().setLeader(peerOn(store)).build());
       }
     }
-    throw new ClusterViolation("the region takes no writes although all faults are healed");
+    throw new ClusterViolation("the region accepts no writes although all faults are healed");
   }
 
   private void runUpTo(long nanosMax) {

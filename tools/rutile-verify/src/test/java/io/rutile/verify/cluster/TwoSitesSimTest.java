@@ -46,7 +46,7 @@ class TwoSitesSimTest {
     if (!SeedRange.isReplay()) {
       assertThat(promised).isPositive();
       assertThat(ends)
-          .as("states in which the first one was lost")
+          .as("states in which the first data center was lost")
           .hasSizeGreaterThanOrEqualTo(statesMin);
     }
   }

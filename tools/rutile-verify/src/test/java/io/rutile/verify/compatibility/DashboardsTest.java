@@ -53,7 +53,7 @@ class DashboardsTest {
               "uses a pattern as a literal name, and fails on TiKV too",
           "TiKV_server_report_failure_msg_total", "appears with the first message that is lost",
           "PD_tidb_handle_requests_duration", "TiDB has this metric",
-          "PD_etcd_network_peer_latency", "there is no other member; EtcdClientTest has some");
+          "PD_etcd_network_peer_latency", "needs several PD members, as in EtcdClientTest");
 
   /** The directory of the dashboard and alerts that ship with Rutile. */
   private static final Path OWN = Path.of("../../metrics");

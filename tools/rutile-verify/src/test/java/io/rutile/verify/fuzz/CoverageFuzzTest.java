@@ -41,7 +41,7 @@ class CoverageFuzzTest {
     }
     String output = run(name, corpus, seconds);
     Matcher done = DONE.matcher(output);
-    assertThat(done.find()).as("the run came to its end:%n%s", output).isTrue();
+    assertThat(done.find()).as("Jazzer finished:%n%s", output).isTrue();
     System.out.printf(
         "RESULT jazzer target=%s inputs=%s seconds=%s coverage=%s%n",
         name, done.group(1), done.group(2), last(COVERED, output));

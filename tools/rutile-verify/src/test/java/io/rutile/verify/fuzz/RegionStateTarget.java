@@ -66,7 +66,7 @@ final class RegionStateTarget implements FuzzTarget {
     } catch (CorruptionException declared) {
       assertThat(declared.getMessage()).contains("region");
     } catch (InvalidProtocolBufferException e) {
-      throw new AssertionError("what was read cannot be read again", e);
+      throw new AssertionError("the loaded region state does not round-trip", e);
     }
   }
 

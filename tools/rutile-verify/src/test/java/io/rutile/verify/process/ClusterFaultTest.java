@@ -71,7 +71,8 @@ class ClusterFaultTest {
       RegisterWorkload registers,
       BankWorkload bank) {
     long now = System.nanoTime();
-    cluster.await("all regions take writes", Duration.ofMinutes(1), () -> probe.writtenAfter(now));
+    cluster.await(
+        "all regions accept writes", Duration.ofMinutes(1), () -> probe.writtenAfter(now));
     int calls = registers.answered();
     int moves = bank.moves();
     cluster.await(

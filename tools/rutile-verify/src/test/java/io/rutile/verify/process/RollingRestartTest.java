@@ -56,7 +56,7 @@ class RollingRestartTest {
       for (int store = 0; store < cluster.size(); store++) {
         long id = connections.storeAt(cluster.address(store));
         ctl.run("scheduler", "add", "evict-leader-scheduler", Long.toString(id));
-        cluster.await("store " + id + " leads nothing", () -> leaders(connections, id) == 0);
+        cluster.await("store " + id + " has no leaders", () -> leaders(connections, id) == 0);
         long from = pdLogLines(cluster);
         for (int i = 0; i < SCATTERS; i++) {
           int answered = registers.answered();
@@ -66,12 +66,12 @@ class RollingRestartTest {
         }
         assertThat(transfersTo(cluster, id, from)).as("seed %d", seed).isEmpty();
         // An election may have brought a leader back to the store.
-        cluster.await("store " + id + " leads nothing", () -> leaders(connections, id) == 0);
+        cluster.await("store " + id + " has no leaders", () -> leaders(connections, id) == 0);
         cluster.stop(store);
         cluster.restart(store);
         cluster.awaitServing();
         ctl.run("scheduler", "remove", "evict-leader-scheduler-" + id);
-        cluster.await("store " + id + " leads again", () -> leaders(connections, id) > 0);
+        cluster.await("store " + id + " has leaders again", () -> leaders(connections, id) > 0);
       }
       PutLatency.Window window = puts.take();
       puts.end();

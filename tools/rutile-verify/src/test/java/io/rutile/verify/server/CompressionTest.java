@@ -58,7 +58,7 @@ class CompressionTest {
       int gets = 0;
       for (int answered = 0; answered < 2 * FRAMES; ) {
         BatchCommandsResponse frame = answers.poll(20, TimeUnit.SECONDS);
-        assertThat(frame).as("after %d answers", answered).isNotNull();
+        assertThat(frame).as("after %d responses", answered).isNotNull();
         answered += frame.getResponsesCount();
         for (BatchCommandsResponse.Response response : frame.getResponsesList()) {
           if (response.hasRawGet()) {

@@ -154,7 +154,7 @@ class TlsClusterTest {
           .isEqualTo(Status.Code.UNAVAILABLE);
     }
     assertThat(status(() -> members(channels(files), peerUrls.getFirst())))
-        .as("a member that shows its certificate gets an answer, whatever it is")
+        .as("a client with a trusted certificate gets a response")
         .isNotEqualTo(Status.Code.UNAVAILABLE);
   }
 

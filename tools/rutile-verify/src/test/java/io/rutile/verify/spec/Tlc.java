@@ -164,7 +164,7 @@ final class Tlc {
     Matcher counts = COUNTS.matcher(output);
     Matcher depth = DEPTH.matcher(output);
     boolean ended = found || output.contains("Model checking completed. No error has been found.");
-    assertThat(ended).as("TLC came to a verdict: %s", output).isTrue();
+    assertThat(ended).as("TLC reached a verdict: %s", output).isTrue();
     long distinct = 0;
     while (counts.find()) {
       distinct = Long.parseLong(counts.group(2));

@@ -129,7 +129,7 @@ class TraceTest {
     ClassDesc targetState = ClassDesc.of("io.rutile.store.peer.admin.MergeSource$TargetState");
     Mutant fault =
         new Mutant(
-            "target taken for changed",
+            "the target is always considered changed",
             "io.rutile.store.peer.admin.MergeSource",
             "targetState",
             replaceBody(code -> code.getstatic(targetState, "CHANGED", targetState).areturn()));

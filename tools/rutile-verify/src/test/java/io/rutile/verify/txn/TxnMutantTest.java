@@ -59,7 +59,7 @@ class TxnMutantTest {
     System.out.printf(
         "RESULT %s caught=%d/%d by_scripts=%d by_model=%d%n",
         name, total - survivors.size(), total, byScripts, byModel);
-    assertThat(survivors).as("planted faults that nothing noticed").isEmpty();
+    assertThat(survivors).as("surviving mutants").isEmpty();
   }
 
   private static String scripts(MutantLoader loader) throws ReflectiveOperationException {

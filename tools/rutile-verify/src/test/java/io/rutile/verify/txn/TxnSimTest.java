@@ -60,7 +60,7 @@ class TxnSimTest {
         },
         () -> totals.leastFrequent() > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, totals);
-    assertThat(totals.leastFrequent()).as("everything happened").isPositive();
+    assertThat(totals.leastFrequent()).as("each kind of event occurred").isPositive();
   }
 
   private static final class Totals {
