@@ -20,5 +20,12 @@
       <groupId>io.rutile</groupId>
       <artifactId>rutile-proto</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-base</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

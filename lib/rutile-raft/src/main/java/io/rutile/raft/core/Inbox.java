@@ -168,6 +168,7 @@ final class Inbox {
       case MsgHeartbeatResponse -> {
         replication.onHeartbeatResponse(leader, from, message);
         reads.onHeartbeatResponse(leader, from, message);
+        transfers.onHeartbeatResponse(leader, from);
       }
       case MsgTransferLeader -> transfers.begin(leader, message.getFrom());
       default ->

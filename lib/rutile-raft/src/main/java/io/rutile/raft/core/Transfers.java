@@ -49,9 +49,16 @@ final class Transfers {
     }
   }
 
+  /** A target that has restored a snapshot may have no append left to acknowledge. */
+  void onHeartbeatResponse(Leader leader, Progress progress) {
+    if (progress.id() == leader.transferee && !leader.timeoutNowOutstanding) {
+      maybeSendTimeoutNow(leader, progress);
+    }
+  }
+
   private boolean maybeSendTimeoutNow(Leader leader, Progress target) {
     long last = peer.log.lastIndex();
-    if (target.match() != last) {
+    if (!target.isCaughtUp(last)) {
       return false;
     }
     leader.timeoutNowOutstanding = true;

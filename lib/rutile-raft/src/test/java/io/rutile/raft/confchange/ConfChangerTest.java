@@ -3,6 +3,7 @@ package io.rutile.raft.confchange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.proto.eraftpb.ConfChangeSingle;
 import io.rutile.proto.eraftpb.ConfChangeTransition;
 import io.rutile.proto.eraftpb.ConfChangeType;
@@ -76,7 +77,7 @@ class ConfChangerTest {
   /** Conf changes are safe because the quorums before and after each step share a voter. */
   @Test
   void quorumsOfSuccessiveConfigurationsOverlap() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     Configuration current = THREE;
     for (int round = 0; round < 3_000; round++) {

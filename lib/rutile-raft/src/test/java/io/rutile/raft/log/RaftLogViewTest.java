@@ -3,6 +3,7 @@ package io.rutile.raft.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Snapshot;
@@ -112,7 +113,7 @@ class RaftLogViewTest {
   /** Compares the log with a plain list under random appends, truncations and delayed writes. */
   @Test
   void agreesWithAPlainListUnderRandomUse() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     for (int run = 0; run < 200; run++) {
       randomRun(random, seed);

@@ -2,6 +2,7 @@ package io.rutile.raft.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -19,7 +20,7 @@ class QuorumTest {
 
   @Test
   void committedIndexIsTheHighestThatSomeMajorityHasReached() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       Majority voters = randomVoters(random);
@@ -32,7 +33,7 @@ class QuorumTest {
 
   @Test
   void jointCommitmentNeedsBothHalves() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       JointQuorum joint = new JointQuorum(randomVoters(random), randomVoters(random));
@@ -47,7 +48,7 @@ class QuorumTest {
 
   @Test
   void groupCommitNeedsAMajorityAndTwoGroups() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       Majority voters = randomVoters(random);
@@ -90,7 +91,7 @@ class QuorumTest {
 
   @Test
   void anElectionIsDecidedOnceNoMissingVoteCanChangeIt() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
       JointQuorum joint = new JointQuorum(randomVoters(random), randomVoters(random));

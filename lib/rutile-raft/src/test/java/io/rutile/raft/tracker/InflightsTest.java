@@ -3,6 +3,7 @@ package io.rutile.raft.tracker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.testing.FirstSeed;
 import java.util.ArrayDeque;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ class InflightsTest {
 
   @Test
   void behavesLikeAQueueWithLimits() {
-    long seed = System.nanoTime();
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     Inflights inflights = new Inflights(50, 1_000);
     ArrayDeque<long[]> model = new ArrayDeque<>();
