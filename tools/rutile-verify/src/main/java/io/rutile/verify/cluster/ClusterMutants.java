@@ -116,7 +116,7 @@ public final class ClusterMutants {
         new Mutant(
             "compactions drop a Delete that may hide what other files hold",
             "io.rutile.txn.gc.VersionFilter$Pass",
-            "drops",
+            "shouldDrop",
             insteadOfCall(
                 "WriteType",
                 "changesValue",
