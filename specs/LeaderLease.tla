@@ -27,6 +27,12 @@ uses its lease only while all of their promises hold. In return, a follower may 
 the stamped epoch is withdrawn. An unstamped message, such as TiKV sends, imposes the full ban. In the
 model, only the members in Supported (at most one) use this protocol; the others lead without stamps.
 
+A leader that loses the support of a quorum keeps its term: it cannot Confirm, and can again once the
+support is back. If it does resign, it tells no follower, and its request for votes lifts their bans.
+
+A learner's support does not matter to the lease, and it may have none. That changes when the leader
+applies its promotion. Elections may count the new voter before then, or still leave it out afterwards.
+
 Timestamps. A leader persists an upper bound on a quorum, and allocates timestamps below it from memory.
 A new leader starts at the stored bound, and so above every timestamp issued before. A request reserves
 its timestamp first and checks the lease afterwards (Reserve, Give). In the opposite order, the process
@@ -36,7 +42,7 @@ Percolator.tla explains how to read a specification.
 *)
 EXTENDS Integers, FiniteSets, TLC
 
-CONSTANTS Members, Ban, Lease, TermMax, Window, TimestampMax, Supported, Promise, EpochMax, Without
+CONSTANTS Members, Learners, Ban, Lease, TermMax, Window, TimestampMax, Supported, Promise, EpochMax, Without
 
 VARIABLES
   term,     \* the latest term in which a leader was elected
@@ -56,19 +62,24 @@ VARIABLES
   held,     \* member -> the same as the supported leader knows it: epoch, counted, time left,
             \*           and whether a release of that epoch was ever sent
   covered,  \* whether the supported leader stamps its messages
+  promoted, \* whether the supported leader has applied the promotion of the learners
   stamp     \* member -> the epoch on the last message of a leader, 0 for none
 
-support == <<grant, held, covered, stamp>>
+support == <<grant, held, covered, promoted, stamp>>
 votes == <<term, leads, follows, ban, lease, orders, revoked, support>>
 times == <<stored, bound, last, asked, given>>
 vars == <<votes, times>>
 
 Holds(rule) == rule \notin Without
 Upholds(rule) == Holds(rule)  \* a rule of store liveness, which only LeaderLeaseSupport.cfg exercises
+Respects(rule) == Holds(rule) \* a rule for learners, which only LeaderLeaseLearner.cfg exercises
 Max(a, b) == IF a > b THEN a ELSE b
-Majority(S) == 2 * Cardinality(S) > Cardinality(Members)
+Quorums(S) == {q \in SUBSET S : Cardinality(q) = Cardinality(S) \div 2 + 1}
+Voters == IF promoted THEN Members ELSE Members \ Learners
 Covered(m) == m \in Supported /\ covered
-PromisesHold == \A x \in Members : held[x].counted => held[x].left > 0
+PromisesHold ==
+  \A x \in IF Respects("a new voter bounds the lease") THEN Voters ELSE Members \ Learners :
+    held[x].counted => held[x].left > 0
 Leased(m) ==
   /\ leads[m] # 0 /\ lease[m] > 0 /\ m \notin revoked
   /\ Covered(m) /\ Upholds("support bounds the lease") => PromisesHold
@@ -81,7 +92,7 @@ Init ==
   /\ asked = [m \in Members |-> 0] /\ given = 0
   /\ grant = [m \in Members |-> [epoch |-> 0, live |-> FALSE, left |-> 0, forgotten |-> 0]]
   /\ held = [m \in Members |-> [epoch |-> 0, counted |-> FALSE, left |-> 0, released |-> FALSE]]
-  /\ covered = FALSE /\ stamp = [m \in Members |-> 0]
+  /\ covered = FALSE /\ promoted = FALSE /\ stamp = [m \in Members |-> 0]
 
 -------------------------------------------------------------------------------
 (* Time and votes *)
@@ -91,7 +102,7 @@ Pass ==
   /\ lease' = [m \in Members |-> Max(0, lease[m] - 1)]
   /\ grant' = [m \in Members |-> [grant[m] EXCEPT !.left = Max(0, @ - 1)]]
   /\ held' = [m \in Members |-> [held[m] EXCEPT !.left = Max(0, @ - 1)]]
-  /\ UNCHANGED <<term, leads, follows, orders, revoked, covered, stamp, times>>
+  /\ UNCHANGED <<term, leads, follows, orders, revoked, covered, promoted, stamp, times>>
 
 Elect(m, voters, next) ==
   /\ next > term
@@ -105,7 +116,7 @@ Elect(m, voters, next) ==
   /\ UNCHANGED <<ban, support, stored, last, asked, given>>
 
 Stand(m, voters) ==
-  /\ m \in voters /\ Majority(voters)
+  /\ m \in voters
   /\ \/ m \in orders
      \/ \A x \in voters : ban[x] = 0 \/ ~Holds("followers keep from voting")
   /\ Elect(m, voters, term + 1)
@@ -113,7 +124,7 @@ Stand(m, voters) ==
 (* A quorum has acknowledged an earlier heartbeat. The lease and the bans count from when it was sent.
    *)
 Confirm(m, voters, ago) ==
-  /\ leads[m] # 0 /\ m \in voters /\ Majority(voters)
+  /\ leads[m] # 0 /\ m \in voters
   /\ \A x \in voters : follows[x] <= leads[m]
   /\ Covered(m) /\ Upholds("only supporters extend the lease") =>
        \A x \in voters \ {m} : held[x].counted
@@ -122,7 +133,7 @@ Confirm(m, voters, ago) ==
   /\ LET began == IF Holds("a lease runs from the question") THEN ago ELSE 0 IN
      lease' = [lease EXCEPT ![m] = Max(@, Lease - began)]
   /\ ban' = [x \in Members |-> IF x \in voters THEN Max(ban[x], Ban - ago) ELSE ban[x]]
-  /\ UNCHANGED <<term, leads, follows, orders, revoked, grant, held, covered, times>>
+  /\ UNCHANGED <<term, leads, follows, orders, revoked, grant, held, covered, promoted, times>>
 
 (* Leader transfer: the order to campaign overrides the ban, and may arrive at any time. *)
 HandOver(m, other) ==
@@ -150,7 +161,7 @@ Renew(x) ==
   /\ grant[x].live \/ grant[x].epoch < EpochMax
   /\ grant' = [grant EXCEPT ![x].epoch = IF grant[x].live THEN @ ELSE @ + 1,
                             ![x].live = TRUE, ![x].left = Promise]
-  /\ UNCHANGED <<Roles, ban, lease, held, covered, stamp>>
+  /\ UNCHANGED <<Roles, ban, lease, held, covered, promoted, stamp>>
 
 (* The answer arrives, at any later time. *)
 Learn(m, x) ==
@@ -160,14 +171,14 @@ Learn(m, x) ==
      held' = [held EXCEPT ![x] = [epoch |-> grant[x].epoch, counted |-> TRUE, left |-> left,
                                   released |-> @.released /\ @.epoch = grant[x].epoch]]
   /\ Void(m, held[x].epoch # grant[x].epoch /\ Upholds("a new epoch voids the lease"))
-  /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
+  /\ UNCHANGED <<Roles, ban, grant, covered, promoted, stamp>>
 
 (* The leader's store gets no response from x, or its own disk hangs. *)
 Release(m, x) ==
   /\ held[x].counted
   /\ held' = [held EXCEPT ![x].counted = FALSE, ![x].left = 0, ![x].released = TRUE]
   /\ Void(m, Upholds("releasing support voids the lease"))
-  /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
+  /\ UNCHANGED <<Roles, ban, grant, covered, promoted, stamp>>
 
 (* A release may arrive at any time, so it is enough that there was one. *)
 Withdraw(x) ==
@@ -175,7 +186,7 @@ Withdraw(x) ==
   /\ \/ grant[x].left = 0 \/ ~Upholds("a promise is kept")
      \/ held[x].epoch = grant[x].epoch /\ held[x].released
   /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0]
-  /\ UNCHANGED <<Roles, ban, lease, held, covered, stamp>>
+  /\ UNCHANGED <<Roles, ban, lease, held, covered, promoted, stamp>>
 
 Lift(x) ==
   /\ stamp[x] # 0 \/ ~Upholds("an unstamped ban is kept")
@@ -188,24 +199,43 @@ Lift(x) ==
 Restart(x) ==
   /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0, ![x].forgotten = grant[x].epoch]
   /\ ban' = [ban EXCEPT ![x] = Ban]
-  /\ UNCHANGED <<Roles, lease, held, covered, stamp>>
+  /\ UNCHANGED <<Roles, lease, held, covered, promoted, stamp>>
 
-(* A replica on TiKV or an earlier release joins the region, or the last one leaves. *)
+(* A voter without store liveness joins the region, or the last one leaves. *)
 SwitchCover(m) ==
   /\ covered' = ~covered
   /\ Void(m, Upholds("a change of cover voids the lease"))
-  /\ UNCHANGED <<Roles, ban, grant, held, stamp>>
+  /\ UNCHANGED <<Roles, ban, grant, held, promoted, stamp>>
+
+(* Like every change of a covered leader's members, this voids its lease. *)
+Promote(m) ==
+  /\ Learners # {} /\ ~promoted /\ promoted' = TRUE
+  /\ Void(m, covered)
+  /\ UNCHANGED <<Roles, ban, grant, held, covered, stamp>>
+
+Resign(m) ==
+  /\ leads[m] # 0
+  /\ leads' = [leads EXCEPT ![m] = 0] /\ lease' = [lease EXCEPT ![m] = 0]
+  /\ UNCHANGED <<term, follows, orders, revoked, times, ban, support>>
+
+(* x, which has heard of no other leader, gets a request for its vote from m. *)
+Forget(m, x) ==
+  /\ \A other \in Members \ {m} : leads[other] = 0
+  /\ Upholds("only a leader that has resigned asks for votes") => leads[m] = 0
+  /\ ban' = [ban EXCEPT ![x] = 0]
+  /\ UNCHANGED <<Roles, lease, support>>
 
 (* A stamped message arrives after later ones without a stamp. *)
 LateStamp(x) ==
   /\ ~Upholds("the newest stamp counts")
   /\ stamp' = [stamp EXCEPT ![x] = held[x].epoch]
-  /\ UNCHANGED <<Roles, ban, lease, grant, held, covered>>
+  /\ UNCHANGED <<Roles, ban, lease, grant, held, covered, promoted>>
 
 Liveness(m) ==
-  \/ SwitchCover(m)
+  \/ SwitchCover(m) \/ Promote(m) \/ Resign(m)
   \/ \E x \in Members \ {m} :
-       Renew(x) \/ Learn(m, x) \/ Release(m, x) \/ Withdraw(x) \/ Lift(x) \/ Restart(x) \/ LateStamp(x)
+       \/ Renew(x) \/ Learn(m, x) \/ Release(m, x) \/ Withdraw(x) \/ Lift(x)
+       \/ Restart(x) \/ LateStamp(x) \/ Forget(m, x)
 
 -------------------------------------------------------------------------------
 (* Timestamps *)
@@ -238,9 +268,9 @@ Next ==
   \/ Pass
   \/ \E m \in Supported : Liveness(m)
   \/ \E m \in Members :
-       \/ \E voters \in {v \in SUBSET Members : Majority(v) /\ \A x \in v : ~Majority(v \ {x})} :
-            \/ term < TermMax /\ Stand(m, voters)
-            \/ \E ago \in 0..Lease - 1 : Confirm(m, voters, ago)
+       \/ \E voters \in Quorums(Members) \cup Quorums(Members \ Learners) :
+            term < TermMax /\ Stand(m, voters)
+       \/ \E voters \in Quorums(Voters), ago \in 0..Lease - 1 : Confirm(m, voters, ago)
        \/ \E other \in Members : HandOver(m, other)
        \/ TakeBack(m)
        \/ \E from \in {last[m], Max(stored, last[m])} :
@@ -262,7 +292,7 @@ TimestampsGrow == \A m \in Members : asked[m] # 0 /\ Leased(m) => asked[m] > giv
 (* Keeps the model of store liveness small: the supported member leads first, and does not hand over. *)
 OneFailover ==
   /\ orders = {}
-  /\ term = 1 => \A m \in Supported : leads[m] = 1
+  /\ \A m \in Members \ Supported : leads[m] # 1
   /\ term = 0 => \A x \in Members : grant[x].epoch = 0
   /\ \A m \in Members : leads[m] > 1 => m \notin Supported /\ lease[m] = 0
   /\ Cardinality({x \in Members : grant[x].epoch > 1 \/ grant[x].forgotten > 0}) <= 1

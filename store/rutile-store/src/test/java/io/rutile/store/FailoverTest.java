@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.errorpb.NotLeader;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.region.ReadGuard;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Elections, leases and hibernation under store liveness. */
 class FailoverTest extends LivenessScenario {
@@ -251,8 +254,7 @@ class FailoverTest extends LivenessScenario {
     client.put("b", "2");
     cluster.crash(cluster.indexOf(leaving.getStoreId()));
     assertThat(cluster.runUntil(() -> !cluster.leased(0, region()), 5 * SECOND)).isFalse();
-    assertThat(cluster.store(0).liveness().view().downStores())
-        .containsExactly(leaving.getStoreId());
+    assertThat(cluster.store(0).liveness().view().downStores()).as("forgotten").isEmpty();
   }
 
   @Test
@@ -319,11 +321,11 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aLeaderThatSteppedDownIsReplacedEvenIfItsStoreReturnsUnableToCampaign() {
+  void aLeaderThatLostItsSupportIsReplacedIfItsStoreReturnsUnableToLead() {
     start(3, DEFAULTS);
     others(i -> cluster.latency(i).stall("store-loop"));
     isolate(cluster, 0);
-    await(() -> leaders(0) == 0, FAILOVER_NANOS);
+    cluster.runNanos(FAILOVER_NANOS);
     cluster.latency(0).stall("store-loop");
     cluster.network().heal();
     cluster.runNanos(SECOND);
@@ -346,12 +348,12 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
-  void aLeaderThatRegainsItsQuorumCampaignsAsSoonAsAClientAsks() {
+  void aLeaderThatSteppedDownCampaignsAsSoonAsItHasAQuorumAndAClientAsks() {
     hibernate();
     RegionHeartbeatRequest old = where(cluster, "a");
     cluster.crash(2);
     isolate(cluster, 0);
-    await(() -> leaders(0) == 0, FAILOVER_NANOS);
+    await(() -> leaders(0) == 0, 23 * SECOND);
     cluster.network().heal();
     await(() -> cluster.store(0).liveness().view().downStores().size() == 1, SECOND);
     cluster.runNanos(20 * MILLI);
@@ -380,15 +382,98 @@ class FailoverTest extends LivenessScenario {
     assertStableLeader(term);
   }
 
-  @Test
-  void regionElectsALeaderSoonAfterItsQuorumReturns() {
-    start(3, DEFAULTS);
-    cluster.crash(2);
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void aLeaderWithoutSupportRefusesRequestsAndResumesWithoutAnElection(int replicas) {
+    start(replicas, DEFAULTS);
+    long term = term();
+    IntStream.range(replicas / 2 + 1, replicas).forEach(cluster::crash);
     cluster.pause(1);
-    await(() -> leaders(0) == 0, FAILOVER_NANOS);
-    cluster.runNanos(SECOND);
+    cluster.runNanos(2 * SECOND);
+    CompletableFuture<?> write = client.tryPut("b", "2");
+    await(write::isDone, MILLI);
+    NotLeader refusal = ((RegionErrorException) write.exceptionNow()).error().getNotLeader();
+    assertThat(refusal).isEqualTo(NotLeader.newBuilder().setRegionId(region()).build());
+
     cluster.resume(1);
+    cluster.runNanos(300 * MILLI);
+    assertWritable();
+    assertStableLeader(term);
+  }
+
+  @Test
+  void aBareMajorityOfFiveElectsALeaderSoonAfterALongStall() {
+    start(5, DEFAULTS);
+    cluster.crash(3);
+    cluster.crash(4);
+    cluster.pause(1);
+    await(() -> leaders(0) == 0, 23 * SECOND);
+    cluster.resume(1);
+    assertThat(nanosToNextLeader()).isLessThan(2 * SECOND);
+  }
+
+  @Test
+  void raftsTimersDecideIfOnlyTheLivenessConnectionsAreBroken() {
+    start(3, DEFAULTS);
+    for (int from = 0; from < 3; from++) {
+      for (int to = 0; to < 3; to++) {
+        cluster.network().cutHeartbeats(cluster.storeId(from), cluster.storeId(to));
+      }
+    }
+    assertThat(nanosToNextLeader()).isGreaterThan(8 * SECOND);
+    cluster.runNanos(30 * SECOND);
+    assertWritable();
+  }
+
+  @Test
+  void aLearnerWithoutLivenessDelaysNoFailoverUntilItIsPromoted() {
+    start(3, DEFAULTS);
+    int added = cluster.add(DEFAULTS.with(TIMEOUT, "0s"));
+    cluster.start(added);
+    Peer.Builder peer =
+        Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(cluster.storeId(added));
+    ReplicationTest.change(
+        cluster, region(), ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
+    cluster.runNanos(5 * SECOND);
+    await(() -> hibernates(0) && hibernates(1) && hibernates(added), 30 * SECOND);
+    cluster.crash(0);
     assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
+
+    cluster.start(0);
+    cluster.runNanos(11 * SECOND);
+    ReplicationTest.change(
+        cluster, region(), ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
+    cluster.runNanos(SECOND);
+    client.put("b", "2");
+    int leader = leader();
+    isolate(cluster, leader);
+    cluster.runNanos(5 * SECOND);
+    assertThat(cluster.leased(leader, region())).as("rests on Raft's timers").isTrue();
+    assertThat(leader()).isEqualTo(leader);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anUnfitStoreCountsNeitherRemovedStoresNorLearnersWithoutLiveness(boolean removed) {
+    start(4, DEFAULTS);
+    Peer extra = where(cluster, "a").getRegion().getPeersList().getLast();
+    int store = cluster.indexOf(extra.getStoreId());
+    ReplicationTest.change(
+        cluster,
+        region(),
+        ConfChangeType.AddLearnerNode,
+        extra.toBuilder().setRole(PeerRole.Learner).build());
+    cluster.runNanos(SECOND);
+    if (removed) {
+      ReplicationTest.change(cluster, region(), ConfChangeType.RemoveNode, extra);
+      cluster.runNanos(SECOND);
+      cluster.crash(store);
+    } else {
+      restart(store, DEFAULTS.with(TIMEOUT, "0s"));
+    }
+    cluster.runNanos(3 * SECOND);
+    inflict(Fault.UNFIT);
+    assertThat(nanosToNextLeader()).isLessThan(50 * MILLI);
   }
 
   @Test

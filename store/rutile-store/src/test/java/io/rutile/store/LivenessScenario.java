@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -94,6 +95,13 @@ abstract class LivenessScenario {
     await(() -> term() > term, 30 * SECOND);
     assertThat(leader() != 0 && cluster.leased(0, region())).isFalse();
     return cluster.clock().monotonicNanos() - began;
+  }
+
+  /** Checks that a write succeeds at the first attempt. */
+  void assertWritable() {
+    CompletableFuture<?> write = client.tryPut("w", "1");
+    await(write::isDone, 100 * MILLI);
+    assertThat(write).isCompleted();
   }
 
   void assertStableLeader(long term) {

@@ -10,7 +10,6 @@ import io.rutile.store.liveness.LivenessView.State;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -38,8 +37,6 @@ public final class StoreLiveness implements Agent {
    */
   private static final int HEARTBEATS_PER_TIMEOUT = 5;
 
-  private static final Duration FORGET_INTERVAL = Duration.ofMinutes(1);
-
   /** Callbacks into the rest of the store. Called on the liveness thread; must not block. */
   public interface Host {
     void send(Heartbeat heartbeat);
@@ -50,8 +47,8 @@ public final class StoreLiveness implements Agent {
     /** A store that supported this one has stopped answering. */
     void onDown(long storeId);
 
-    /** The stores that hold replicas of this store's regions. */
-    Set<Long> replicaStores();
+    /** Whether that store holds a replica of one of this store's regions. */
+    boolean sharesRegionWith(long storeId);
   }
 
   /**
@@ -242,15 +239,13 @@ public final class StoreLiveness implements Agent {
     return silences.length == 0 ? 0 : silences[(silences.length - 1) / 2];
   }
 
-  /** Stops sending to stores that do not answer and share no region any more. */
+  /** Forgets the stores that do not answer and share no region, so no majority counts them. */
   private void forgetUnusedNeighbors() {
-    if (!time.hasPassed(forgottenAt, FORGET_INTERVAL.toNanos())) {
-      return;
-    }
-    forgottenAt = time.now();
-    if (neighbors.values().stream().anyMatch(Neighbor::isDetached)) {
-      Set<Long> shared = host().replicaStores();
-      neighbors.entrySet().removeIf(e -> e.getValue().isDetached() && !shared.contains(e.getKey()));
+    if (time.hasPassed(forgottenAt, self.timeout().toNanos())) {
+      forgottenAt = time.now();
+      neighbors
+          .entrySet()
+          .removeIf(e -> e.getValue().isDetached() && !host().sharesRegionWith(e.getKey()));
     }
   }
 
@@ -292,8 +287,10 @@ public final class StoreLiveness implements Agent {
     return new Long2ObjectHashMap<>(8, 0.65f, false);
   }
 
+  /** Whether a majority of the stores that take part, which include this one, could take over. */
   private boolean isMajorityFit() {
-    return 2 * neighbors.values().stream().filter(Neighbor::isFit).count() > neighbors.size() + 1;
+    long stores = 1 + neighbors.values().stream().filter(n -> n.state() != State.LEGACY).count();
+    return 2 * neighbors.values().stream().filter(Neighbor::isFit).count() > stores;
   }
 
   private void sendHeartbeats() {

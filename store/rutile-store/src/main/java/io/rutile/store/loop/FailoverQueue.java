@@ -27,8 +27,12 @@ final class FailoverQueue {
   /** The elections in flight, each with its deadline. */
   private final List<Attempt> electing = new ArrayList<>();
 
-  void onLivenessChanged(Peer peer) {
-    long due = peer.scheduleFailover();
+  /**
+   * @param changedNanos the same for all batches of a sweep, so that active regions go first
+   *     wherever the sweep finds them
+   */
+  void schedule(Peer peer, long changedNanos) {
+    long due = peer.scheduleFailover(changedNanos);
     if (due != Failover.NEVER) {
       waiting.add(new Attempt(due, peer));
     }

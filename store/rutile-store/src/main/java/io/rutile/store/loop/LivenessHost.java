@@ -1,15 +1,12 @@
 package io.rutile.store.loop;
 
 import io.rutile.proto.livenesspb.Heartbeat;
-import io.rutile.proto.metapb.Peer;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.transport.RaftTransport;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Connects store liveness to the transport and the store loops. Stateless. */
 record LivenessHost(RaftTransport transport, List<Mailbox<StoreCommand>> loops, StoreContext store)
@@ -30,10 +27,7 @@ record LivenessHost(RaftTransport transport, List<Mailbox<StoreCommand>> loops, 
   }
 
   @Override
-  public Set<Long> replicaStores() {
-    return store.directory().images().stream()
-        .flatMap(image -> image.region().getPeersList().stream())
-        .map(Peer::getStoreId)
-        .collect(Collectors.toSet());
+  public boolean sharesRegionWith(long storeId) {
+    return store.directory().hasPeerOn(storeId);
   }
 }

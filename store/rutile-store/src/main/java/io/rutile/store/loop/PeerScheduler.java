@@ -60,6 +60,10 @@ final class PeerScheduler {
     ticks.add(peer);
   }
 
+  void requestFailover(Peer peer, long nowNanos) {
+    failovers.schedule(peer, nowNanos);
+  }
+
   /** Visits all peers at a pace at which other servers can absorb their messages. */
   void sweepSlowly(Object reason, Consumer<Peer> visit, Runnable done) {
     sweeps.start(reason, PACE_NANOS, visit, done);
@@ -137,12 +141,13 @@ final class PeerScheduler {
    * store's election timers expire.
    */
   private void onLivenessChanged() {
+    long changedNanos = store.clock().monotonicNanos();
     sweeps.start(
         "failover",
         0,
         peer -> {
           if (!peer.isHibernatedLeader()) {
-            failovers.onLivenessChanged(peer);
+            failovers.schedule(peer, changedNanos);
           }
         });
     long pause =
@@ -153,7 +158,7 @@ final class PeerScheduler {
         pause,
         peer -> {
           if (peer.isLeader()) {
-            failovers.onLivenessChanged(peer);
+            failovers.schedule(peer, store.clock().monotonicNanos());
           }
         });
   }

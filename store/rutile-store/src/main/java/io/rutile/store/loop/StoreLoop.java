@@ -564,6 +564,11 @@ public final class StoreLoop implements Agent, PeerHost {
     }
 
     @Override
+    public void requestFailover() {
+      scheduler.requestFailover(peer, iterationNanos);
+    }
+
+    @Override
     public void destroy() {
       StoreLoop.this.destroy(peer, !peer.image().isMember(peer.peerId()));
     }

@@ -104,6 +104,7 @@ final class Hibernation {
 
   private boolean isIdle() {
     return node.isLeader()
+        && !support.isSuspended()
         && node.lastIndex() == replica.appliedIndex()
         && replica.appliedTerm() == node.term()
         && node.leaderTransferee() == 0

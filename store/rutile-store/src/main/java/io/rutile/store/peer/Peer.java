@@ -245,6 +245,9 @@ public final class Peer {
     }
     settle();
     leadership.lease().refresh();
+    if (leadership.lease().isSuspended()) {
+      requests.refuseUnproposed();
+    }
     if (slot.isAwaited()) {
       requests.submit();
     }
@@ -278,7 +281,7 @@ public final class Peer {
     }
     for (Message message : ready.messages()) {
       RaftMessage.Builder envelope = replica.messenger().address(message);
-      if (envelope != null) {
+      if (envelope != null && !leadership.lease().suppresses(message)) {
         leadership.lease().stamp(envelope);
         log.send(envelope.setHibernate(hibernation.flags(message)).build());
       }
@@ -298,6 +301,9 @@ public final class Peer {
       leadership.becomeFollower();
       requests.onStepDown();
       leadership.notifyObservers();
+      if (node.leaderId() == 0) {
+        slot.requestFailover(); // its followers withhold their votes until it campaigns
+      }
     }
     if (leadership.isNewlyElected()) {
       leadership.becomeLeader();
@@ -468,9 +474,12 @@ public final class Peer {
     slot.markDirty();
   }
 
-  /** Reacts to a change of store liveness. Returns when to {@link #attemptFailover}. */
-  public long scheduleFailover() {
-    return leadership.failover().schedule(requests.hasWritesInFlight());
+  /**
+   * Reacts to a change of store liveness, or to the loss of leadership, that happened at {@code
+   * changedNanos}. Returns when to {@link #attemptFailover}.
+   */
+  public long scheduleFailover(long changedNanos) {
+    return leadership.failover().schedule(changedNanos, requests.hasWritesInFlight());
   }
 
   /**

@@ -278,6 +278,11 @@ public final class RegionDirectory {
     return new ArrayList<>(byStart.values());
   }
 
+  /** Whether any of the regions has a peer on that store. */
+  public synchronized boolean hasPeerOn(long storeId) {
+    return byStart.values().stream().anyMatch(image -> image.peerOnStore(storeId) != null);
+  }
+
   /**
    * The regions for an epoch_not_match error: the region itself, then its neighbors on the side
    * that splits off, which were probably split from it.

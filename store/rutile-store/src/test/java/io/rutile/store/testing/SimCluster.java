@@ -259,14 +259,20 @@ public final class SimCluster implements AutoCloseable {
 
   /** Whether the store's peer of the region holds a valid lease. */
   public boolean leased(int index, long regionId) {
-    Node node = nodes.get(index);
-    StoreAssembly running = node.running;
-    if (running == null) {
-      return false;
-    }
-    RegionHandle handle = running.directory().handle(regionId);
-    ReadView view = handle == null ? null : handle.view();
-    return view != null && view.leasedAt(node.clock.monotonicNanos());
+    ReadView view = readView(index, regionId);
+    return view != null && view.leasedAt(nodes.get(index).clock.monotonicNanos());
+  }
+
+  /** The term in which the store's peer of the region acts as leader, 0 if it does not. */
+  public long ledTerm(int index, long regionId) {
+    ReadView view = readView(index, regionId);
+    return view != null && view.leader() ? view.term() : 0;
+  }
+
+  private @Nullable ReadView readView(int index, long regionId) {
+    StoreAssembly running = nodes.get(index).running;
+    RegionHandle handle = running == null ? null : running.directory().handle(regionId);
+    return handle == null ? null : handle.view();
   }
 
   public SimDisk disk(int index) {

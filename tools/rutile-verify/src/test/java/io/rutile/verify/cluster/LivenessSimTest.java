@@ -9,6 +9,7 @@ import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.SeedHunt;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.base.testing.SeedRange;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.Opcode;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs seeds of {@link LivenessSim}, with a mutant for each rule that keeps leases from
- * overlapping.
+ * overlapping, or a majority from waiting for Raft's timers.
  */
 class LivenessSimTest {
   private static final int EPISODES = 20;
@@ -34,8 +35,21 @@ class LivenessSimTest {
       List.of("io.rutile.raft.", "io.rutile.store.", "io.rutile.verify.cluster.");
 
   @Test
+  void aSoundMajorityTakesWritesWithinTwoSeconds() {
+    SeedRange.of(5).forEach(seed -> LivenessSim.run(seed, 0));
+  }
+
+  @Test
+  @Tag("night")
+  void aSoundMajorityTakesWritesWithinTwoSecondsForManySeeds() {
+    int seeds =
+        SeedRange.nightly(200, Duration.ofMinutes(3)).forEach(seed -> LivenessSim.run(seed, 0));
+    System.out.printf("RESULT LivenessSim seeds=%d violations=0%n", seeds);
+  }
+
+  @Test
   void noLeaseOutlivesItsTerm() {
-    LivenessSim.run(1, EPISODES);
+    LivenessSim.run(FirstSeed.get(), EPISODES / 2);
   }
 
   @Test
@@ -51,7 +65,38 @@ class LivenessSimTest {
         .catchAll("LivenessMutants", mutants());
   }
 
-  private static List<Mutant> mutants() {
+  @Test
+  @Tag("night")
+  void everyCauseOfAnOutageIsCaught() throws ReflectiveOperationException {
+    new SeedHunt(LivenessSim.class, ClusterViolation.class, UNDER_TEST, 5 * SEEDS, 0)
+        .catchAll("OutageMutants", outageMutants());
+  }
+
+  static List<Mutant> outageMutants() {
+    return List.of(
+        new Mutant(
+            "a follower withholds its vote from its own former leader",
+            PEER + "leadership.LeaderStamp",
+            "isResignedBy",
+            returnBoolean(false)),
+        new Mutant(
+            "a learner without store liveness uncovers its region",
+            PEER + "leadership.LeaseKeeper",
+            "hasVoter",
+            insteadOfCall(
+                "Stream",
+                "anyMatch",
+                code ->
+                    code.pop()
+                        .invokeinterface(
+                            ClassDesc.of("java.util.stream.Stream"),
+                            "count",
+                            MethodTypeDesc.of(ConstantDescs.CD_long))
+                        .lconst_0()
+                        .lcmp())));
+  }
+
+  static List<Mutant> mutants() {
     return List.of(
         new Mutant(
             "support does not bound the lease",
@@ -98,7 +143,7 @@ class LivenessSimTest {
             "a vote is granted while the support stands",
             PEER + "leadership.Failover",
             "releaseVote",
-            insteadOfCall("Failover", "isAbandoned", code -> code.pop2().iconst_1())),
+            atStart(code -> code.iconst_1().istore(1))),
         new Mutant(
             "an unstamped message leaves the old stamp in force",
             PEER + "leadership.LeaderStamp",

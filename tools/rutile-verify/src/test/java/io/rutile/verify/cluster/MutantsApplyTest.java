@@ -26,6 +26,8 @@ class MutantsApplyTest {
             TxnMutants.all(),
             ClusterMutants.all(),
             ClusterMutants.ofTwoSites(),
+            LivenessSimTest.mutants(),
+            LivenessSimTest.outageMutants(),
             InterleavingMutants.ofLatches(),
             InterleavingMutants.ofMemoryLocks(),
             InterleavingMutants.ofStaging(),

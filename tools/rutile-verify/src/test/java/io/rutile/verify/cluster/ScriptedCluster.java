@@ -33,13 +33,18 @@ final class ScriptedCluster {
 
   /** Gives the region of a key a voter on every store. */
   void replicate(byte[] key) {
+    replicate(key, cluster.size());
+  }
+
+  /** Gives the region of a key voters on the first stores, and learners on the others. */
+  void replicate(byte[] key, int voters) {
     await(() -> cluster.pd().locate(key) != null);
     for (int store = 0; store < cluster.size(); store++) {
-      addPeer(key, cluster.storeId(store));
+      addPeer(key, cluster.storeId(store), store < voters);
     }
   }
 
-  private void addPeer(byte[] key, long storeId) {
+  private void addPeer(byte[] key, long storeId, boolean voter) {
     Region region = cluster.pd().locate(key).getRegion();
     if (region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == storeId)) {
       return;
@@ -47,7 +52,9 @@ final class ScriptedCluster {
     Peer.Builder peer = Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(storeId);
     change(key, ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
     await(() -> cluster.pd().locate(key).getPendingPeersCount() == 0);
-    change(key, ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
+    if (voter) {
+      change(key, ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
+    }
   }
 
   private boolean has(byte[] key, Peer peer) {

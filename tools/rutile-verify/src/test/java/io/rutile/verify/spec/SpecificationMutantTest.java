@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 @Tag("night")
 class SpecificationMutantTest {
   private static final Pattern RULE = Pattern.compile("Holds\\(\"([^\"]+)\"\\)");
-  private static final Pattern LIVENESS_RULE = Pattern.compile("Upholds\\(\"([^\"]+)\"\\)");
 
   @Test
   void rebuildNeedsEveryRule() throws IOException {
@@ -138,12 +137,17 @@ class SpecificationMutantTest {
 
   @Test
   void everyRuleOfStoreLivenessIsNeeded() throws IOException {
+    leaseNeedsEveryRule("Upholds", "LeaderLeaseSupport.cfg");
+    leaseNeedsEveryRule("Respects", "LeaderLeaseLearner.cfg");
+  }
+
+  private static void leaseNeedsEveryRule(String operator, String settings) throws IOException {
     String text = Files.readString(Tlc.SPECS.resolve("LeaderLease.tla"));
-    List<String> rules = LIVENESS_RULE.matcher(text).results().map(rule -> rule.group(1)).toList();
-    assertThat(rules)
+    Matcher rules = Pattern.compile(operator + "\\(\"([^\"]+)\"\\)").matcher(text);
+    assertThat(rules.results().map(rule -> rule.group(1)))
         .isNotEmpty()
         .allSatisfy(rule ->
-            assertThat(Tlc.checkWithout(rule, "LeaderLease", "LeaderLeaseSupport.cfg").broken())
+            assertThat(Tlc.checkWithout(rule, "LeaderLease", settings).broken())
                 .as("without \"%s\"", rule)
                 .contains("LeaseMeansNewest"));
   }

@@ -46,6 +46,7 @@ class SpecificationTest {
   @Test
   void leaderLeaseWithStoreLiveness() {
     holds("LeaderLease", "LeaderLeaseSupport.cfg");
+    holds("LeaderLease", "LeaderLeaseLearner.cfg");
   }
 
   @Test

@@ -56,6 +56,9 @@ public abstract class PeerSlot {
   /** Schedules one tick, no sooner than a tick interval from now. */
   public abstract void requestTick();
 
+  /** Queues the peer for an election, if its region needs one. */
+  public abstract void requestFailover();
+
   /**
    * Removes a peer that is no longer a member, or whose region is gone. Its rows become a remnant.
    */

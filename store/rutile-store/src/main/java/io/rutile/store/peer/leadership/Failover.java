@@ -53,9 +53,10 @@ public final class Failover {
   private boolean closed;
   private int campaigns;
 
-  /**
-   * The time until which an election may be in flight, and another campaign would only disrupt it.
-   */
+  /** The time until which an election may be in flight, which a campaign would only disrupt. */
+  private long contestedUntilNanos;
+
+  /** The same, plus the backoff after failed campaigns. */
   private long waitUntilNanos;
 
   Failover(Replica replica, LeaseKeeper lease, boolean mayOweLease) {
@@ -65,6 +66,7 @@ public final class Failover {
     long now = replica.store().clock().monotonicNanos();
     long embargo = mayOweLease ? replica.store().config().election().timeout().toNanos() : 0;
     this.restartEmbargoNanos = now + embargo;
+    this.contestedUntilNanos = restartEmbargoNanos;
     this.waitUntilNanos = restartEmbargoNanos;
   }
 
@@ -75,6 +77,7 @@ public final class Failover {
   public void inheritEmbargo(Failover early) {
     stamp = early.stamp;
     restartEmbargoNanos = early.restartEmbargoNanos;
+    contestedUntilNanos = restartEmbargoNanos;
     waitUntilNanos = restartEmbargoNanos;
   }
 
@@ -118,12 +121,12 @@ public final class Failover {
   }
 
   private void stepVoteRequest(Message request) {
-    boolean free = releaseVote();
+    boolean free = releaseVote(stamp.isResignedBy(request) || isAbandoned(view()));
     node.step(request);
     if (!node.elections().outranks(request)) {
       waitFor(staggerNanos());
-    } else if (free && !isWaiting()) {
-      campaign();
+    } else if ((free || rank() >= 0) && now() - contestedUntilNanos >= 0) {
+      campaign(); // even during a backoff: the voter that was missing may be this candidate
     }
   }
 
@@ -139,17 +142,16 @@ public final class Failover {
 
   /** Campaigns early, since a client is waiting for a leader. */
   void onMisdirectedRequest() {
-    if (scheduled && !isWaiting() && rank() >= 0) {
-      releaseVote();
+    // With many regions, the sweep that schedules this peer may be yet to come.
+    if ((scheduled || isAbandoned(view())) && !isWaiting() && rank() >= 0) {
+      releaseVote(isAbandoned(view()));
       campaign();
     }
   }
 
-  /**
-   * Whether store liveness notices the failures that matter to this peer, even if it hibernates.
-   */
-  boolean isWatched() {
-    return lease.isLeading() ? lease.isCovered() : stamp.isWatched(view());
+  /** Whether store liveness notices the failure of that member, even if this peer hibernates. */
+  boolean isWatched(long peerId) {
+    return lease.isLeading() ? lease.watches(peerId) : stamp.isWatched(view());
   }
 
   /** Whether the leader may be gone, as opposed to cut off from this store alone. */
@@ -175,11 +177,11 @@ public final class Failover {
   }
 
   /**
-   * Reacts to a change of the store's liveness view.
+   * Reacts to a change of the store's liveness view, or to the loss of leadership.
    *
    * @return when to call {@link #attempt}; {@link #NEVER} also when a call is already scheduled
    */
-  public long schedule(boolean hasWritesInFlight) {
+  public long schedule(long changedNanos, boolean hasWritesInFlight) {
     node.elections().holdCampaigns(view().isStandingDown());
     if (lease.isLeading()) {
       lease.refresh();
@@ -187,16 +189,25 @@ public final class Failover {
         replica.markDirty();
       }
     }
+    if (isWaiting()) {
+      releaseVote(isAbandoned(view())); // a candidate may have asked before the support ended
+    }
     campaigns = 0;
     int rank = rank();
     if (scheduled || (rank < 0 && !(hasWritesInFlight && isStranded()))) {
       return NEVER;
     }
     scheduled = true;
-    // If no leader has failed, another election may be in flight, so let that one go first.
-    int position = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
+    // If no leader has failed, another election may be in flight, so let that one go first. The
+    // last leader is next, since its followers may be waiting for it.
+    int position = rank;
+    if (rank < 0 || lease.term() > stamp.term()) {
+      position = 1;
+    } else if (!isAbandoned(view())) {
+      position++;
+    }
     // Among regions that are due, the active ones go first.
-    return now() + position * staggerNanos() - (node.isQuiesced() ? 0 : 1);
+    return changedNanos + position * staggerNanos() - (node.isQuiesced() ? 0 : 1);
   }
 
   /** Campaigns if the region still needs it. Returns when to call again, or {@link #NEVER}. */
@@ -204,7 +215,7 @@ public final class Failover {
     scheduled = campaigns < CAMPAIGNS_MAX && rank() >= 0;
 
     if (scheduled && !isWaiting()) {
-      releaseVote();
+      releaseVote(isAbandoned(view()));
       campaign();
     }
     return scheduled ? waitUntilNanos : NEVER;
@@ -220,12 +231,17 @@ public final class Failover {
    * may still commit, so their clients must not be told NotLeader.
    */
   public boolean isStranded() {
-    return !node.isLeader() && (node.leaderId() == 0 || view().isStandingDown());
+    return lease.isSuspended()
+        || (!node.isLeader() && (node.leaderId() == 0 || view().isStandingDown()));
   }
 
-  /** Lifts the vote embargo if no lease depends on it any more; returns whether that is so. */
-  private boolean releaseVote() {
-    boolean free = isAbandoned(view()) && !owesRestartEmbargo();
+  /**
+   * Lifts the vote embargo if no lease depends on it any more; returns whether that is so.
+   *
+   * @param leaseEnded whether the lease of the last known leader has ended
+   */
+  private boolean releaseVote(boolean leaseEnded) {
+    boolean free = leaseEnded && !owesRestartEmbargo();
     if (free) {
       node.elections().forgetLeader();
       replica.wake();
@@ -276,13 +292,14 @@ public final class Failover {
   }
 
   /**
-   * Whether the region has no leader, because it stepped down or a candidate failed in
-   * mid-election.
+   * Whether the region may have no leader: it stepped down, a candidate failed in mid-election, or
+   * this peer has heard of none since it started.
    */
   private boolean isLeaderless(LivenessView view) {
     return node.leaderId() == 0
-        && node.elections().embargoTicks() == 0
+        && (node.elections().embargoTicks() == 0 || stamp.term() == 0)
         && replica.image().region().getPeersList().stream()
+            .filter(RegionImage::isVoter)
             .noneMatch(member -> view.state(member.getStoreId()) == State.LEGACY);
   }
 
@@ -298,10 +315,12 @@ public final class Failover {
   }
 
   private void waitFor(long nanos) {
-    long until = now() + nanos;
-    if (until - waitUntilNanos > 0) {
-      waitUntilNanos = until;
-    }
+    contestedUntilNanos = later(contestedUntilNanos, now() + staggerNanos());
+    waitUntilNanos = later(waitUntilNanos, now() + nanos);
+  }
+
+  private static long later(long aNanos, long bNanos) {
+    return aNanos - bNanos > 0 ? aNanos : bNanos;
   }
 
   /** The time that one voter gets to win before the next one tries. */

@@ -82,7 +82,9 @@ public final class HibernationWatchdog {
 
   public void onUnreachable(long peerId) {
     leaderUnreachable |= node.leaderId() == peerId;
-    if (node.isQuiesced() && !failover.isWatched() && (node.isLeader() || leaderUnreachable)) {
+    if (node.isQuiesced()
+        && !failover.isWatched(peerId)
+        && (node.isLeader() || leaderUnreachable)) {
       replica.wake();
     }
   }

@@ -1,5 +1,6 @@
 package io.rutile.store.peer.leadership;
 
+import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.liveness.LivenessView;
 
@@ -11,6 +12,7 @@ import io.rutile.store.liveness.LivenessView;
 final class LeaderStamp {
   private long term;
   private long revision;
+  private long peerId;
   private long storeId;
   private long epoch;
 
@@ -20,6 +22,7 @@ final class LeaderStamp {
     if (messageTerm > term || message.getSupportRevision() >= revision) {
       term = messageTerm;
       revision = message.getSupportRevision();
+      peerId = message.getFromPeer().getId();
       storeId = message.getFromPeer().getStoreId();
       epoch = message.getSupportEpoch();
     }
@@ -31,6 +34,14 @@ final class LeaderStamp {
 
   long storeId() {
     return storeId;
+  }
+
+  /**
+   * Whether the leader has stepped down, as this vote request of its own shows. The entry of its
+   * term proves that the request is not a late one from before it was elected.
+   */
+  boolean isResignedBy(Message request) {
+    return request.getFrom() == peerId && request.getLogTerm() >= term;
   }
 
   /** Whether store liveness will notice the leader's failure. */

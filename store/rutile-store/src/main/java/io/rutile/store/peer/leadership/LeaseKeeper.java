@@ -1,5 +1,7 @@
 package io.rutile.store.peer.leadership;
 
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.raft.core.LeaderLease;
@@ -10,17 +12,21 @@ import io.rutile.store.liveness.LivenessView.State;
 import io.rutile.store.peer.log.PeerMessenger;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.RegionImage;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the leader's lease, and ties it to store liveness. Owned by: store loop.
  *
- * <p>A leader is <em>covered</em> when all stores of its region use the store liveness protocol and
- * a quorum of them supports its store. Then its lease is bounded by that support and extended only
- * by supporters, its messages are stamped with the epoch of the recipient's support, and it steps
- * down when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
+ * <p>A leader becomes <em>covered</em> when the stores of all voters use the store liveness
+ * protocol and a quorum of them supports its store. Then its lease is bounded by that support and
+ * extended only by supporters, and its messages are stamped with the epoch of the recipient's
+ * support. A leader that is not covered relies on Raft's timers alone.
+ *
+ * <p>A covered leader that loses the quorum is <em>suspended</em>: it serves nothing and falls
+ * silent, but keeps its term until check-quorum ends it. So it needs no election if the support
+ * returns before then.
  *
  * <p>Any liveness change among the region's stores invalidates the lease and increments the
  * revision in the stamps. So a lease depends only on messages with the current stamps, and a
@@ -34,12 +40,13 @@ public final class LeaseKeeper {
   private LivenessView view;
   private RegionImage image;
   private boolean covered;
+  private boolean suspended;
   private long revision;
 
   /** Members whose stores are down; empty unless covered. */
   private List<Long> down = List.of();
 
-  /** The support deadlines of the other members' stores; empty unless covered. */
+  /** The support deadlines of the other voters' stores; empty unless covered. */
   private List<LeaseBound> bounds = List.of();
 
   LeaseKeeper(Replica replica) {
@@ -67,7 +74,18 @@ public final class LeaseKeeper {
     return covered;
   }
 
-  /** Whether every member's store supports this leader, so that any commit extends its lease. */
+  /** Whether the peer leads, but must refuse requests until a quorum supports it again. */
+  public boolean isSuspended() {
+    return suspended;
+  }
+
+  /** Whether store liveness tells this leader when that member's store fails and returns. */
+  boolean watches(long peerId) {
+    Peer member = image.peer(peerId);
+    return covered && (member == null || view.state(member.getStoreId()) != State.LEGACY);
+  }
+
+  /** Whether this leader is covered and no member is down, so that any commit extends its lease. */
   public boolean isUnanimous() {
     return covered && down.isEmpty();
   }
@@ -85,7 +103,7 @@ public final class LeaseKeeper {
     view = replica.store().liveness().view();
     image = replica.image();
     revision = 0;
-    covered = allStoresTakePart() && hasQuorum();
+    covered = allVotersTakePart() && hasQuorum();
     down = downMembers();
     bounds = supportBounds();
     if (covered) {
@@ -95,6 +113,7 @@ public final class LeaseKeeper {
 
   void end() {
     leading = false;
+    suspended = false;
     lease.revoke();
   }
 
@@ -148,16 +167,19 @@ public final class LeaseKeeper {
     RaftNode node = replica.node();
     LivenessView before = view;
     boolean wasCovered = covered;
+    boolean wasSuspended = suspended;
     List<Long> wasDown = down;
     List<LeaseBound> oldBounds = bounds;
     boolean membersChanged = image.confVer() != replica.image().confVer();
     view = current;
     image = replica.image();
-    if (wasCovered && !hasQuorum() && !hasMember(State.LEGACY)) {
+    boolean supported = hasQuorum();
+    if (wasCovered && view.isStandingDown() && !supported && !hasVoter(State.LEGACY)) {
       node.elections().stepDown();
       return;
     }
-    covered = allStoresTakePart() && hasQuorum();
+    covered = allVotersTakePart() && (supported || wasCovered);
+    suspended = covered && !supported;
     down = downMembers();
     bounds = supportBounds();
     if (covered != wasCovered
@@ -167,8 +189,10 @@ public final class LeaseKeeper {
       // Messages of this loop iteration may have left with the old stamps.
       bind(replica.host().iterationNanos() + 1);
     }
-    if (covered != wasCovered || (covered && hasNewEpoch(before))) {
-      node.ping(); // Followers need the new stamps, and a returning follower has to catch up.
+    if (covered != wasCovered || suspended != wasSuspended || (covered && hasNewEpoch(before))) {
+      // Followers need the new stamps, and a returning follower has to catch up. A suspended leader
+      // only wakes up, for check-quorum.
+      node.ping();
     }
     Peer transferee = image.peer(node.leaderTransferee());
     if (covered && transferee != null && !view.canVote(transferee.getStoreId())) {
@@ -182,6 +206,15 @@ public final class LeaseKeeper {
   }
 
   /**
+   * Whether to drop an outgoing message. A suspended leader must not renew its followers'
+   * embargoes, since they may be able to elect another. A snapshot is never resent unless it fails.
+   */
+  public boolean suppresses(Message message) {
+    MessageType type = message.getMsgType();
+    return suspended && (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat);
+  }
+
+  /**
    * Adds the support epoch and revision to an append, heartbeat or snapshot message. These are the
    * messages that make the recipient withhold its vote from other candidates.
    */
@@ -192,10 +225,10 @@ public final class LeaseKeeper {
     }
   }
 
-  private boolean allStoresTakePart() {
+  private boolean allVotersTakePart() {
     return !replica.node().elections().isOnlyVoter()
-        && !hasMember(State.LEGACY)
-        && !hasMember(State.PENDING);
+        && !hasVoter(State.LEGACY)
+        && !hasVoter(State.PENDING);
   }
 
   private boolean hasQuorum() {
@@ -209,32 +242,28 @@ public final class LeaseKeeper {
     return member != null && view.state(member.getStoreId()) == State.SUPPORTING;
   }
 
-  private boolean hasMember(State state) {
-    return !members(state).isEmpty();
+  private boolean hasVoter(State state) {
+    return members(state).anyMatch(RegionImage::isVoter);
   }
 
   private List<Long> downMembers() {
-    return covered ? List.copyOf(members(State.DOWN)) : List.of();
+    return covered ? members(State.DOWN).map(Peer::getId).toList() : List.of();
   }
 
   private List<LeaseBound> supportBounds() {
-    List<LeaseBound> found = new ArrayList<>();
-    for (Peer member : image.region().getPeersList()) {
-      if (covered && supports(member)) {
-        found.add(view.bound(member.getStoreId()));
-      }
-    }
-    return List.copyOf(found);
+    return covered
+        ? members(State.SUPPORTING)
+            .filter(RegionImage::isVoter)
+            .map(voter -> view.bound(voter.getStoreId()))
+            .toList()
+        : List.of();
   }
 
-  private List<Long> members(State state) {
-    List<Long> found = new ArrayList<>();
-    for (Peer member : image.region().getPeersList()) {
-      if (member.getId() != replica.peerId() && view.state(member.getStoreId()) == state) {
-        found.add(member.getId());
-      }
-    }
-    return found;
+  /** The other members whose stores are in that state. */
+  private Stream<Peer> members(State state) {
+    return image.region().getPeersList().stream()
+        .filter(member ->
+            member.getId() != replica.peerId() && view.state(member.getStoreId()) == state);
   }
 
   private boolean hasNewEpoch(LivenessView before) {

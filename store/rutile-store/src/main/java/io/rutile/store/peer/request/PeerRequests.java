@@ -365,6 +365,16 @@ public final class PeerRequests {
     reads.failUnconfirmed(error);
   }
 
+  /** Fails the requests that wait for a leader without support. It knows of no better leader. */
+  public void refuseUnproposed() {
+    if (isWaiting()) {
+      RegionErrorException error = RegionErrors.notLeader(replica.regionId(), null);
+      writes.failWaiting(error);
+      failHeldBack(error);
+      reads.failUnconfirmed(error);
+    }
+  }
+
   /**
    * Fails the proposed writes as undetermined: they may still commit, but this peer will not know.
    */
@@ -383,6 +393,10 @@ public final class PeerRequests {
 
   private void failAdminCommands(RegionErrorException error) {
     replica.adminProposals().failAll(error);
+    failHeldBack(error);
+  }
+
+  private void failHeldBack(RegionErrorException error) {
     heldBack.forEach(request -> request.fail(error));
     heldBack = List.of();
   }

@@ -3,6 +3,7 @@ package io.rutile.store.peer.leadership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.liveness.StoreLiveness;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class LeaderStampTest {
   private static final long INCARNATION = 5;
+  private static final long LEADER = 3;
 
   /**
    * A support epoch that this process issued, but that its liveness view no longer shows as
@@ -44,9 +46,19 @@ class LeaderStampTest {
     assertThat(stamp.isWatched(view)).isFalse();
   }
 
+  @Test
+  void onlyAVoteRequestSentAfterTheLeadersElectionShowsThatItHasResigned() {
+    receive(6, 1, 0);
+    Message.Builder request = Message.newBuilder().setFrom(LEADER).setTerm(7);
+    assertThat(stamp.isResignedBy(request.setLogTerm(5).build())).isFalse();
+    assertThat(stamp.isResignedBy(request.setLogTerm(6).build())).isTrue();
+    assertThat(stamp.isResignedBy(request.setFrom(LEADER + 1).build())).isFalse();
+  }
+
   private void receive(long term, long revision, long epoch) {
     stamp.onLeaderMessage(
         RaftMessage.newBuilder()
+            .setFromPeer(Peer.newBuilder().setId(LEADER))
             .setMessage(Message.newBuilder().setTerm(term))
             .setSupportRevision(revision)
             .setSupportEpoch(epoch)
