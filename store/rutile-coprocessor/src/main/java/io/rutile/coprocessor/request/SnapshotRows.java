@@ -102,7 +102,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
 
     @Override
     public BlockScanner open(boolean keyOnly, boolean commitTs) {
-      return SnapshotRows.this.open(snapshot, false, keyOnly, commitTs);
+      return SnapshotRows.this.open(env.withCheckpoints(snapshot), false, keyOnly, commitTs);
     }
   }
 

@@ -21,6 +21,11 @@ public interface ReadEnv {
    */
   default void checkpoint() {}
 
+  /** A view of another region's snapshot that passes checkpoints too. It need not be closed. */
+  default RegionSnapshot withCheckpoints(RegionSnapshot other) {
+    return other;
+  }
+
   /** The read's statistics and any known timings. Called once, at the end of the read. */
   ExecDetailsV2 execDetails();
 

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Permits.</b> A suspended task holds a thread, a snapshot and memory, so a task needs a
  * permit to run on past its first slices. Permits are limited, but every flow can get one. A task
  * that gets none is restarted, and then waits for a permit while holding nothing. Short tasks need
- * no permit, so long ones cannot lock them out.
+ * no permit, so long ones cannot lock them out; only while restarts waste too much time does every
+ * new query wait for one.
  *
  * <p><b>Memory.</b> While the holders of permits have over a quarter of the memory quota, no more
  * are admitted and only the oldest run: one per slot, and one per flow. The others stay suspended,

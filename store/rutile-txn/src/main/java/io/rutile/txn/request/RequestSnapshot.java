@@ -124,6 +124,17 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     }
   }
 
+  /** Wraps the snapshot of another region, so that reading it passes this request's checkpoints. */
+  public RequestSnapshot forOtherRegion(RegionSnapshot other) {
+    return forRead(
+        other,
+        false,
+        () -> {
+          checkpoint();
+          return checkedNanos;
+        });
+  }
+
   private void step(int count) {
     steps += count;
     if (steps - checkedSteps >= stepsPerCheck) {

@@ -137,6 +137,11 @@ final class TxnRead<R> implements Read<R> {
     }
 
     @Override
+    public RegionSnapshot withCheckpoints(RegionSnapshot other) {
+      return snapshot.forOtherRegion(other);
+    }
+
+    @Override
     public ExecDetailsV2 execDetails() {
       return tracker.readDetails();
     }

@@ -23,6 +23,8 @@ import io.rutile.txn.record.WriteType;
 import io.rutile.txn.scan.RowBlocks;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -95,13 +97,32 @@ class RequestSnapshotTest {
     assertThat(slow).hasValueGreaterThan(100);
   }
 
+  @Test
+  void aRestartWhileReadingAnotherRegionAbandonsTheRequest() {
+    LongSupplier restart =
+        () -> {
+          throw new IncompleteReadException();
+        };
+    try (RegionSnapshot region = region();
+        RegionSnapshot other = region();
+        RequestSnapshot snapshot = RequestSnapshot.forRead(region, false, restart)) {
+      List<byte[]> keys = Collections.nCopies(300, new byte[1]);
+      assertThatThrownBy(() -> snapshot.forOtherRegion(other).multiGet(Cf.WRITE, keys))
+          .isInstanceOf(IncompleteReadException.class);
+      assertThat(snapshot.isAbandoned()).isTrue();
+    }
+  }
+
+  private static RegionSnapshot region() {
+    return new SingleEngineKv(engine)
+        .snapshot(RegionContext.of(Context.getDefaultInstance()), ReadGuard.LEADER)
+        .toCompletableFuture()
+        .join();
+  }
+
   private static int scan(int ranges, long rowsEach, boolean backward, LongSupplier checkpoint) {
     RowBlock rows = new RowBlock();
-    try (RegionSnapshot region =
-            new SingleEngineKv(engine)
-                .snapshot(RegionContext.of(Context.getDefaultInstance()), ReadGuard.LEADER)
-                .toCompletableFuture()
-                .join();
+    try (RegionSnapshot region = region();
         RequestSnapshot snapshot = RequestSnapshot.forRead(region, true, checkpoint);
         RowBlocks scanner =
             new RowBlocks(snapshot, ReadSpec.at(2), backward, false, new ReadStatistics())) {
