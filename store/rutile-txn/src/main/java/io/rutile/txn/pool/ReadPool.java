@@ -40,7 +40,7 @@ final class ReadPool implements TaskPool {
    * How often a long task offers its core to other threads, such as the event loops, which need
    * only microseconds at a time. Well below Linux's time slice.
    */
-  private static final long YIELD_NANOS = MICROSECONDS.toNanos(200);
+  private static final long YIELD_NANOS = MICROSECONDS.toNanos(500);
 
   /** The weight of the newest slice in the moving average is 1/2^4. */
   private static final int AVERAGE_SHIFT = 4;
