@@ -22,11 +22,9 @@ public final class Bank {
   }
 
   /**
-   * Moves money exactly once. {@code run} retries conflicts, and settles a commit whose response is
-   * lost.
-   *
+   * Moves money exactly once. {@code run} retries conflicts, and resolves the outcome of a commit whose response is lost.
    * @return false if the funds are insufficient
-   * @throws UndeterminedException if the cluster stays away; keep its token for {@link #wasApplied}
+   * @throws UndeterminedException if the cluster remains unreachable; keep its token for {@link #wasApplied}
    */
   public boolean transfer(String from, String to, long amount) {
     if (amount <= 0) {
@@ -43,7 +41,9 @@ public final class Bank {
     });
   }
 
-  /** Tells whether an undetermined transfer happened. If not, it is safe to repeat. */
+  /**
+   * Returns whether an undetermined transfer was committed. If not, it is safe to retry.
+   */
   public boolean wasApplied(String token) {
     return db.outcome(token).isPresent();
   }

@@ -86,7 +86,7 @@ class BankTest {
       assertTrue(bank.transfer("eve", "fay", 1));
       store.restart();
     }
-    cluster.stores().get(0).pause(); // It is resumed after the test.
+    cluster.stores().get(0).pause(); // The store is resumed after the test.
     assertTrue(bank.transfer("eve", "fay", 1));
 
     assertEquals(4, bank.balance("fay"));

@@ -31,8 +31,9 @@ public final class Bookings {
     return db.run(
         TransactionOptions.SERIALIZABLE,
         txn -> {
-          // Only the last booking that starts before our end can overlap. The commit checks just
-          // the range from there to our end, so bookings elsewhere in the calendar do not conflict.
+          // Only the last booking that starts before the requested end can overlap. The commit
+          // checks only the range between that booking and the end, so bookings elsewhere in the
+          // calendar do not conflict.
           boolean taken =
               txn.scan(Range.of(key(room, 0), key(room, to))).reverse().limit(1).stream()
                   .anyMatch(previous -> previous.value().toLong() > from);
@@ -43,7 +44,9 @@ public final class Bookings {
         });
   }
 
-  /** A booking's key has its start, and its value is its end. */
+  /**
+   * Returns a booking's key, which contains its start time. The value is its end time.
+   */
   private static Bytes key(int room, long startMillis) {
     return Bytes.of("booking/" + room + "/").concat(Bytes.ofLong(startMillis));
   }

@@ -10,10 +10,7 @@ import java.util.Optional;
 
 /**
  * Lets one process at a time do a job, such as shipping orders.
- *
- * <p>A holder can stall and wake up after it has been replaced. So each holder gets a fencing token
- * above all earlier ones. It calls {@link #renew} in each of its transactions, and passes the token
- * to any other system, which refuses tokens below the highest that it has seen.
+ * <p>A holder can stall and wake up after it has been replaced. So each holder gets a fencing token above all earlier ones. It calls {@link #renew} in each of its transactions, and passes the token to any other system, which rejects tokens below the highest that it has seen.
  */
 public final class Lease {
   private static final Expiring EXPIRING = new Expiring(Subspace.of("expiry"));
@@ -42,7 +39,9 @@ public final class Lease {
     });
   }
 
-  /** If this returns true, the transaction cannot commit after another has acquired the lease. */
+  /**
+   * Extends the lease if the token still holds it. If this returns true, the transaction cannot commit after another process has acquired the lease.
+   */
   public boolean renew(Transaction tx, long token) {
     return EXPIRING.get(tx, key).equals(Optional.of(Bytes.ofLong(token)))
         && EXPIRING.renew(tx, key, ttl);

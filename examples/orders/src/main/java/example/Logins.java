@@ -12,7 +12,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Logins that end after some time without use. */
+/**
+ * Login sessions that expire after an idle timeout.
+ */
 public final class Logins implements AutoCloseable {
   static final Subspace LOGINS = Subspace.of("login");
   private static final Expiring EXPIRING = new Expiring(Subspace.of("expiry"));
@@ -33,7 +35,9 @@ public final class Logins implements AutoCloseable {
     return token;
   }
 
-  /** Returns the customer and extends the login, unless it has ended. */
+  /**
+   * Returns the customer and extends the login, or returns empty if the login has ended.
+   */
   public Optional<Long> authenticate(UUID token) {
     Bytes key = LOGINS.key(token);
     return db.run(tx -> {
@@ -46,7 +50,9 @@ public final class Logins implements AutoCloseable {
     db.update(tx -> EXPIRING.delete(tx, LOGINS.key(token)));
   }
 
-  /** Every process sweeps. An exception would cancel the schedule. */
+  /**
+   * Deletes expired logins; every process does this. Client errors are caught because an exception would cancel the schedule.
+   */
   private void sweep() {
     try {
       EXPIRING.sweep(db);

@@ -16,16 +16,24 @@ import java.util.Optional;
 
 /** Customers and their orders. Any number of processes can share them. */
 public final class Orders {
-  /** (customer) to the email address. */
+  /**
+   * Maps (customer) to the email address.
+   */
   private static final Subspace CUSTOMERS = Subspace.of("customer");
 
-  /** (email address) to the customer: a unique constraint. */
+  /**
+   * Maps (email address) to the customer, as a unique constraint.
+   */
   private static final Subspace EMAILS = Subspace.of("email");
 
-  /** (customer, order) to (product, cents, status). */
+  /**
+   * Maps (customer, order) to (product, cents, status).
+   */
   private static final Subspace ORDERS = Subspace.of("order");
 
-  /** (status, order, customer), without a value: a secondary index. */
+  /**
+   * A secondary index with keys (status, order, customer) and empty values.
+   */
   private static final Subspace BY_STATUS = Subspace.of("order-by-status");
 
   private static final Subspace COUNTERS = Subspace.of("counter");
@@ -37,7 +45,9 @@ public final class Orders {
 
   public record Order(long customer, long id, String product, long cents, Status status) {}
 
-  /** Some orders, and the tokens for the links to their neighbors. */
+  /**
+   * A page of orders, with the tokens for the older and newer pages.
+   */
   public record History(List<Order> orders, Optional<String> older, Optional<String> newer) {}
 
   private final Rutile db;
@@ -75,7 +85,9 @@ public final class Orders {
     return order;
   }
 
-  /** Returns false if the order is not open. */
+  /**
+   * Marks an order as shipped. Returns false if the order is not open.
+   */
   public boolean ship(long customer, long id) {
     return db.run(tx -> {
       Optional<Order> open = find(tx, customer, id).filter(order -> order.status() == Status.OPEN);
@@ -89,8 +101,7 @@ public final class Orders {
 
   /**
    * Returns a page of a customer's orders, highest ID first.
-   *
-   * @param token null at first. It may come from a browser: no token reaches another's orders.
+   * @param token the page token, or null for the first page. It may come from a browser, because no token gives access to another customer's orders.
    */
   public History history(long customer, int size, String token) {
     Page page = db.snapshot().scan(ORDERS.range(customer)).reverse().page(size, token);

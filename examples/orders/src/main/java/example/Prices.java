@@ -11,7 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ForkJoinPool;
 
-/** The price list, cached in memory. A watch brings it the changes of every process. */
+/**
+ * The price list, cached in memory. A watch keeps the cache up to date with the changes of every process.
+ */
 public final class Prices implements AutoCloseable {
   private static final Subspace PRICES = Subspace.of("price");
 
@@ -35,7 +37,9 @@ public final class Prices implements AutoCloseable {
     db.update(tx -> tx.put(PRICES.key(product), Bytes.ofLong(cents)));
   }
 
-  /** May lag a moment behind {@link #set}. If the watch has ended, it reads from the cluster. */
+  /**
+   * Returns a product's price, which may briefly lag behind {@link #set}. If the watch has ended, this reads from the cluster.
+   */
   public Optional<Long> cents(String product) {
     Bytes key = PRICES.key(product);
     Optional<Bytes> price =

@@ -12,7 +12,7 @@ import io.rutile.proto.errorpb.ServerIsBusy;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/** The errors that end or refuse a subscription. Stateless. */
+/** Builds the errors that end or reject a subscription. Stateless. */
 final class CdcErrors {
   private CdcErrors() {}
 
@@ -70,7 +70,8 @@ final class CdcErrors {
   }
 
   /**
-   * Not retried, like {@link #checkpointCollected}. The Java client matches on the first two words.
+   * Returns the error for changes that the stream missed. Like {@link #checkpointCollected}, it is
+   * not retried. The Java client matches on its first two words.
    */
   static Error missedChanges(String cause) {
     return incompatible("missed changes: rows were changed by " + cause);
@@ -86,7 +87,7 @@ final class CdcErrors {
     return Error.newBuilder().setServerIsBusy(ServerIsBusy.newBuilder().setReason(reason)).build();
   }
 
-  /** Translates the error with which the region refused a snapshot. */
+  /** Translates the region error of a failed snapshot request. */
   static Error ofRegionError(io.rutile.proto.errorpb.Error refusal, long regionId) {
     if (refusal.hasNotLeader()) {
       return Error.newBuilder().setNotLeader(refusal.getNotLeader()).build();

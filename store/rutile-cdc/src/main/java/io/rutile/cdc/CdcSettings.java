@@ -44,7 +44,7 @@ public record CdcSettings(
             online = true)
         long scanBytesPerSecond) {
 
-  /** The number of incremental scans that read at the same time. */
+  /** Returns the number of incremental scans that read at the same time. */
   public int scans() {
     return Math.min(scanThreads, scansMax);
   }

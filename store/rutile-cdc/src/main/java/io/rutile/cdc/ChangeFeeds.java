@@ -74,8 +74,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   /**
    * CDC's dependencies on the running store. The pools are closed with this object.
    *
-   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; used only
-   *     with API V2
+   * @param rawResolver lowers a timestamp until no future raw write can get a timestamp at or below
+   *     it; used only with API V2
    * @param safePoints reads the GC safe points from PD
    * @param gaps reads from PD the gaps that end after a timestamp
    * @param collected GC's progress on this store
@@ -156,7 +156,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return connection;
   }
 
-  /** The state of every open stream. */
+  /** Returns the state of every open stream. */
   public List<FeedStatus> status() {
     return connections.stream().map(Connection::status).toList();
   }
@@ -165,7 +165,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     connections.remove(connection);
   }
 
-  /** Whether the region has a subscription. */
+  /** Returns whether the region has a subscription. */
   public boolean follows(long regionId) {
     return byRegion.containsKey(regionId);
   }
@@ -174,7 +174,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return byRegion.isEmpty();
   }
 
-  /** The bytes that count against {@code cdc.sink-memory-quota}. */
+  /** Returns the bytes that count against {@code cdc.sink-memory-quota}. */
   public long memoryBytes() {
     return memory.usedBytes();
   }
@@ -195,7 +195,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Returns the reason for a refusal, or null. */
+  /** Returns the error if the subscription is rejected, otherwise null. */
   private @Nullable Error register(
       Running now, Connection connection, SubscriptionId id, ChangeDataRequest request) {
     Store store = now.parts.store();
@@ -240,7 +240,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return null;
   }
 
-  /** Null if the store does not have this kind of data. */
+  /**
+   * Returns the decoder for the request, or null if the store does not have the requested kind of
+   * data.
+   */
   private static @Nullable RowDecoder decoder(
       Parts parts, Connection.Kind kind, ChangeDataRequest request, KeyRange range) {
     long checkpointTs = request.getCheckpointTs();
@@ -255,7 +258,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
         : null;
   }
 
-  /** The bounds are held twice, as encoded keys and as engine keys. */
+  /**
+   * Estimates a subscription's memory. Its bounds are held twice, as encoded keys and as engine
+   * keys.
+   */
   private static long sizeOf(Subscription subscription) {
     KeyRange range = subscription.range();
     return SUBSCRIPTION_BYTES + 2L * range.start().length + 2L * range.end().length;
@@ -314,7 +320,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** The highest resolved ts that any subscription was ever given. */
+  /** Returns the highest resolved ts that any subscription was ever given. */
   public long highestResolvedTs() {
     return highestResolvedTs.get();
   }
@@ -402,9 +408,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * The regions of a split appear one by one, so this waits until they cover the old range.
+   * Sends EpochNotMatch with the new regions. The regions of a split appear one by one, so this
+   * waits until they cover the old range.
    *
-   * @param stopped subscriptions to one version of a region
+   * @param stopped the subscriptions to one epoch version of a region
    */
   private static void sendEpochNotMatch(Parts parts, List<Subscription> stopped, int pollsLeft) {
     Region former = stopped.getFirst().region();

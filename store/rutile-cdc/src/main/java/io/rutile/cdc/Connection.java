@@ -47,7 +47,7 @@ public final class Connection {
     this.sink = new EventSink(memory, kind != Kind.SINGLE, wake);
   }
 
-  /** Serves a request. A refusal is sent as an error event. */
+  /** Handles a request. A rejection is sent as an error event. */
   public void request(ChangeDataRequest request) {
     switch (request.getRequestCase()) {
       case REGISTER, REQUEST_NOT_SET -> feeds.register(this, request);
@@ -84,12 +84,12 @@ public final class Connection {
         .toList();
   }
 
-  /** False while the client has so many unread errors that its requests must wait. */
+  /** Returns false while the client has so many unread errors that its requests must wait. */
   public boolean acceptsRequests() {
     return !sink.isFullOfErrors();
   }
 
-  /** The next message for the client, or null if there is none. */
+  /** Returns the next message for the client, or null if there is none. */
   public @Nullable ChangeDataEvent poll() {
     return sink.poll();
   }
@@ -156,7 +156,10 @@ public final class Connection {
     subscriptions.remove(slot(subscription.id()), subscription);
   }
 
-  /** Without multiplexing, a region can be subscribed to only once, whatever the request id. */
+  /**
+   * Returns the map key for a subscription. Without multiplexing, a region can be subscribed to
+   * only once, whatever the request ID.
+   */
   private SubscriptionId slot(SubscriptionId id) {
     return kind != Kind.SINGLE ? id : new SubscriptionId(0, id.regionId());
   }

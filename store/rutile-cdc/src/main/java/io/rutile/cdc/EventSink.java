@@ -27,7 +27,8 @@ final class EventSink {
 
   private sealed interface Entry {
     /**
-     * @param owner null for an error, which is never dropped
+     * @param owner the subscription that sent the rows, or null for an error, which is never
+     *     dropped
      * @param bytes the memory reserved for the event's rows
      */
     record Queued(@Nullable Subscription owner, Event event, long bytes) implements Entry {}
@@ -132,7 +133,7 @@ final class EventSink {
     return unreadTicks;
   }
 
-  /** The subscriptions that have rows in the queue. */
+  /** Returns the subscriptions that have rows in the queue. */
   synchronized Set<Subscription> owners() {
     Set<Subscription> owners = new HashSet<>();
     for (Entry entry : entries) {
@@ -160,7 +161,7 @@ final class EventSink {
     release(dropped);
   }
 
-  /** The next message, or null if there is none. */
+  /** Returns the next message, or null if there is none. */
   synchronized @Nullable ChangeDataEvent poll() {
     unreadTicks = 0;
     return switch (entries.peek()) {

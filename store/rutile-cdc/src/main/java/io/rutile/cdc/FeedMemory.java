@@ -28,7 +28,7 @@ final class FeedMemory {
     CHANGES
   }
 
-  /** One connection may hold this fraction of the memory for rows. */
+  /** One connection may hold 1/N of the memory for rows. */
   private static final int CONNECTION_SHARES = 4;
 
   private final Executor wakeUps;
@@ -156,7 +156,7 @@ final class FeedMemory {
       }
     }
 
-    /** Whether the memory for rows is exhausted while another connection waits for it. */
+    /** Returns whether the memory for rows is exhausted while another connection waits for it. */
     boolean blocksOthers() {
       synchronized (FeedMemory.this) {
         return isOutOfRowMemory() && waiting.size() > (waiting.contains(this) ? 1 : 0);

@@ -53,7 +53,7 @@ final class HistoryCheck {
     this.timers = timers;
   }
 
-  /** The error for a checkpoint that is already known to be too old, otherwise null. */
+  /** Returns an error if the checkpoint is already known to be too old, otherwise null. */
   @Nullable Error refusal(Subscription subscription, long checkpointTs) {
     // Keyspaces have their own safe points, and the requested range may extend beyond the region.
     byte[] regionStart = subscription.region().getStartKey().toByteArray();

@@ -45,9 +45,9 @@ final class OldValueReader implements AutoCloseable {
   }
 
   /**
-   * The value that is visible at a timestamp; empty if there is none.
+   * Returns the value that is visible at a timestamp, or an empty value if there is none.
    *
-   * @param hint what the transaction read while writing
+   * @param hint the old value that the transaction read while writing
    */
   LazyValue at(byte[] encodedKey, long timestamp, ValueBefore hint) {
     return switch (hint) {
@@ -64,7 +64,7 @@ final class OldValueReader implements AutoCloseable {
     };
   }
 
-  /** The value that is visible at a timestamp; empty if there is none. */
+  /** Returns the value that is visible at a timestamp, or an empty value if there is none. */
   LazyValue at(byte[] encodedKey, long timestamp) {
     byte[] key = KeyCodec.dataKey(encodedKey);
     if (cursor == null) {
@@ -81,7 +81,10 @@ final class OldValueReader implements AutoCloseable {
     return LazyValue.EMPTY;
   }
 
-  /** The keys of a transaction are often adjacent, and a few steps cost less than a seek. */
+  /**
+   * Moves the cursor to the target. It tries a few steps first, because the keys of a transaction
+   * are often adjacent and steps cost less than a seek.
+   */
   private boolean seek(EngineIterator versions, byte[] target) {
     byte[] previous = lastTarget;
     lastTarget = target;

@@ -11,9 +11,12 @@ import java.util.function.ToLongFunction;
 @FunctionalInterface
 public interface OnDemandResolver {
   /**
-   * @param onResolved gets each region that could be resolved, and the resolved ts of any range of
-   *     its encoded keys; the guarantees are those of {@link ChangeFeeds#onResolved}
-   * @return completes, normally or not, when the attempt is over
+   * Makes one attempt to advance the regions' resolved ts.
+   *
+   * @param onResolved receives each region that could be resolved, with a function that gives the
+   *     resolved ts of any range of its encoded keys; the guarantees are those of {@link
+   *     ChangeFeeds#onResolved}
+   * @return a stage that completes, normally or exceptionally, when the attempt ends
    */
   CompletionStage<Void> resolve(
       Set<Long> regionIds, BiConsumer<Region, ToLongFunction<KeyRange>> onResolved);

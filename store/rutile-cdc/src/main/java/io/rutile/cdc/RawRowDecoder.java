@@ -36,8 +36,8 @@ final class RawRowDecoder implements RowDecoder {
   private final LongUnaryOperator resolver;
 
   /**
-   * @param range encoded keys
-   * @param resolver lowers a timestamp to one that no raw write can still be assigned
+   * @param range the range of encoded keys to decode
+   * @param resolver lowers a timestamp until no future raw write can get a timestamp at or below it
    */
   RawRowDecoder(KeyRange range, long checkpointTs, LongUnaryOperator resolver) {
     this.start = Bytes.compare(range.start(), RAW_KEYS) > 0 ? range.start() : RAW_KEYS;

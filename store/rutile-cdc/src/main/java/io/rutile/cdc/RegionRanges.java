@@ -20,7 +20,10 @@ final class RegionRanges {
     return end.length > 0 && Bytes.compare(end, start) <= 0;
   }
 
-  /** Whether the successors are all new and cover the former range. */
+  /**
+   * Returns whether the successors cover the former region's range and none of them is that region
+   * in its old epoch.
+   */
   static boolean cover(Region former, List<Region> successors) {
     byte[] reached = start(former);
     for (Region region : successors) {

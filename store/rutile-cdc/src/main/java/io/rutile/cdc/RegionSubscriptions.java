@@ -104,8 +104,8 @@ final class RegionSubscriptions {
   }
 
   /**
-   * The touched watches, each with the highest timestamp of its commit and rollback records, or 0
-   * if it has only locks.
+   * Returns the watches whose keys the entry writes, each with the highest timestamp of its commit
+   * and rollback records, or 0 if it has only locks.
    */
   private static Map<Subscription, Long> touchedWatches(
       RangeIndex<Subscription> watches, AppliedBatch batch) {

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A sequence of rows that can be paused after any of them. Owned by one thread at a time. */
 interface RowCursor extends AutoCloseable {
-  /** The next row, or null at the end. The previous row can no longer be read. */
+  /** Returns the next row, or null at the end. The previous row can no longer be read. */
   @Nullable PendingRow next();
 
   /**

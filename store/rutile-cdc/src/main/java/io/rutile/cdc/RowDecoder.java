@@ -11,7 +11,7 @@ interface RowDecoder {
    */
   RowCursor scan(RegionSnapshot snapshot);
 
-  /** The rows of an applied entry, in order. Called by one thread at a time. */
+  /** Returns the rows of an applied entry, in order. Called by one thread at a time. */
   RowCursor decode(AppliedBatch batch);
 
   /** Closes the engine cursors behind {@link #decode}; later lookups see later writes. */

@@ -37,7 +37,7 @@ final class ScanScheduler {
     dispatch();
   }
 
-  /** Queues a scan; false if too many are queued. */
+  /** Queues a scan. Returns false if the queue is full. */
   boolean offer(IncrementalScan scan) {
     synchronized (this) {
       if (queued >= QUEUED_MAX) {

@@ -41,7 +41,7 @@ final class Subscription {
     /** Calls {@link #work} without delay. */
     void resume(Subscription subscription);
 
-    /** The subscription is ready for its first resolved ts. */
+    /** Called when the subscription is ready for its first resolved ts. */
     void onInitialized();
 
     /**
@@ -50,13 +50,13 @@ final class Subscription {
      */
     void requestRounds(Subscription watch, int attempts);
 
-    /** The subscription is about to be given this resolved ts. */
+    /** Called before the subscription is given this resolved ts. */
     void onResolved(long timestamp);
 
     /** Frees memory in the backlog, possibly by ending this subscription. */
     void onBacklogFull();
 
-    /** The highest safe point up to which GC may have removed versions on this store. */
+    /** Returns the highest safe point up to which GC may have removed versions on this store. */
     long collectedUpTo();
 
     /** Called once, when the subscription has ended. */
@@ -150,14 +150,14 @@ final class Subscription {
     return phase == Phase.INITIALIZED;
   }
 
-  /** The newest resolved ts that was queued for the client; 0 before the first. */
+  /** Returns the newest resolved ts that was queued for the client; 0 before the first. */
   long resolvedTs() {
     return resolvedTs;
   }
 
   /**
-   * Whether this is a watch. An application waits for each commit of a watch, whereas a changefeed
-   * can lag.
+   * Returns whether this is a watch. An application waits for each commit of a watch, whereas a
+   * changefeed can lag.
    */
   boolean isWatch() {
     return connection.kind() == Connection.Kind.WATCH && decoder instanceof TxnRowDecoder;
@@ -167,7 +167,9 @@ final class Subscription {
     return phase == Phase.ENDED;
   }
 
-  /** Whether its scan is running or it has entries that are not decoded yet. */
+  /**
+   * Returns whether the subscription's scan is running or it has entries that are not decoded yet.
+   */
   synchronized boolean isBehind() {
     return phase == Phase.BUFFERING || phase == Phase.CATCHING_UP || backlogBytes > 0;
   }
@@ -225,7 +227,7 @@ final class Subscription {
     scheduleIfIdle();
   }
 
-  /** False if the entry is needed and there is no memory for it. */
+  /** Adds an entry to the backlog if it is needed. Returns false if there is no memory for it. */
   private synchronized boolean offer(Item.Applied entry) {
     if (phase == Phase.QUEUED || hasEnded() || entry.batch().index() <= snapshotIndex) {
       return true;

@@ -98,7 +98,7 @@ final class TxnRowDecoder implements RowDecoder {
     };
   }
 
-  /** The timestamp at which the value that a change replaces is visible. */
+  /** Returns the timestamp at which the value that a change replaces is visible. */
   private static long oldValueTs(Change change) {
     return switch (change) {
       case Change.Prewrite(byte[] _, Lock lock) ->
@@ -109,7 +109,7 @@ final class TxnRowDecoder implements RowDecoder {
     };
   }
 
-  /** A PREWRITE or COMMITTED row without its values. */
+  /** Returns a PREWRITE or COMMITTED row without its values. */
   private static Row.Builder header(Change change) {
     Row.Builder row =
         Row.newBuilder()
@@ -245,8 +245,9 @@ final class TxnRowDecoder implements RowDecoder {
     }
 
     /**
-     * A long value is written in the same entry as its lock. If the value is absent, the entry only
-     * updates a lock that was sent earlier, as a heartbeat does.
+     * Returns the row with its value and old value, or null if it is skipped. A long value is
+     * written in the same entry as its lock. If the value is absent, the entry only updates a lock
+     * that was sent earlier, as a heartbeat does.
      */
     private @Nullable PendingRow withValues(Change change) {
       byte[] key = change.key();

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Data and clients that are far larger or slower than the memory quota allows. */
+/** Tests large data and slow clients against a small memory quota. */
 class FeedMemoryTest {
   private static final int QUOTA = 64 << 10;
 

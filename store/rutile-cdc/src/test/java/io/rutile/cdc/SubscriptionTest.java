@@ -30,7 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which rows a subscription sends, and in which order. */
+/** Tests which rows a subscription sends, and in which order. */
 class SubscriptionTest {
   private final CdcFixture cdc = new CdcFixture(64 << 10);
 

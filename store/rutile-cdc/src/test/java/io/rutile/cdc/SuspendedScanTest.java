@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** A scan that waits has no cursor open, and sends the same rows as one that never waits. */
+/**
+ * Checks that a suspended scan has no cursor open, and sends the same rows as one that is never
+ * suspended.
+ */
 class SuspendedScanTest {
   private static final long AMPLE = 1 << 30;
 

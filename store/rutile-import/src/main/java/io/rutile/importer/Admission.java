@@ -73,8 +73,8 @@ public final class Admission {
   }
 
   /**
-   * Marks the files as in flight until {@link #end}, and returns null; or returns the reason to
-   * reject them.
+   * Marks the files as in flight until {@link #end} and returns null, or returns an error if the
+   * ingest is rejected.
    */
   synchronized @Nullable Error begin(List<SSTMeta> files) {
     long pause = suspendedNanos();

@@ -92,7 +92,7 @@ final class Download {
         received += read;
         pace.accept(read);
       }
-      if (received != size) { // a broken connection, not a corrupt file
+      if (received != size) { // A short read means a broken connection, not a corrupt file.
         throw new EOFException("received " + received + " of " + size + " bytes");
       }
     } catch (IOException e) {
@@ -106,7 +106,10 @@ final class Download {
         .orElse(in);
   }
 
-  /** The range of all entries if they are all inside the requested range, otherwise null. */
+  /**
+   * Returns the range of the file's entries if they are all inside the requested range, otherwise
+   * null.
+   */
   private static @Nullable Range whole(EngineIterator entries, KeyRewrite rewrite) {
     if (!entries.seekToFirst()) {
       return null;

@@ -148,7 +148,7 @@ public final class DuplicateScan implements AutoCloseable {
     found.add(older);
   }
 
-  /** Whether the GC fence shows that the value was already replaced at the lower bound. */
+  /** Returns whether the GC fence shows that the value was already replaced at the lower bound. */
   private boolean isFenced(Write write) {
     Long fence = write.gcFence();
     return fence != null && fence != 0 && Long.compareUnsigned(fence, minCommitTs) <= 0;

@@ -43,7 +43,7 @@ final class FileBuilder implements AutoCloseable {
     bytes += dataKey.length + value.length;
   }
 
-  /** Deletions alone produce no file. */
+  /** Adds a tombstone. {@link #finish} produces no file if there are only tombstones. */
   void delete(byte[] dataKey) {
     try {
       writer.delete(dataKey);
@@ -53,7 +53,7 @@ final class FileBuilder implements AutoCloseable {
     bytes += dataKey.length;
   }
 
-  /** Clients match on this text. */
+  /** Converts a key order error to the text that clients match on. */
   private static RuntimeException translated(EngineException e) {
     return e.kind() == EngineException.Kind.INVALID_ARGUMENT
         ? ImportException.engine("Keys must be added in strict ascending order.")

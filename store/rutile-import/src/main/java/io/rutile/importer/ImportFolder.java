@@ -66,7 +66,7 @@ final class ImportFolder {
     }
   }
 
-  /** The path of the completed file. */
+  /** Returns the path of the completed file. */
   Path file(SSTMeta meta) {
     if (meta.getUuid().size() != UUID_BYTES) {
       throw ImportException.badFormat("the uuid must have 16 bytes, not " + meta.getUuid().size());
@@ -85,7 +85,7 @@ final class ImportFolder {
             + "_2.sst");
   }
 
-  /** The file's CF, which must be default or write. */
+  /** Returns the file's CF, which must be default or write. */
   static Cf columnFamily(SSTMeta meta) {
     return Cf.ofWireName(meta.getCfName())
         .filter(cf -> cf == Cf.DEFAULT || cf == Cf.WRITE)
@@ -98,7 +98,7 @@ final class ImportFolder {
     return Files.exists(file(meta));
   }
 
-  /** A new path for a temporary file. */
+  /** Returns a new path for a temporary file. */
   Path unfinished() {
     return unfinished.resolve(next.getAndIncrement() + ".sst");
   }
@@ -160,7 +160,7 @@ final class ImportFolder {
     return NAME.matcher(name).matches();
   }
 
-  /** All staged files. Files with other names are ignored. */
+  /** Returns all staged files. Files with other names are ignored. */
   List<StagedFile> staged() {
     List<StagedFile> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {

@@ -68,7 +68,7 @@ public final class Importer {
   /** A download holds one value at a time, and a value fits into a Raft entry. */
   private static final long DOWNLOAD_BYTES = 8 << 20;
 
-  /** The most that a {@link LogApply} holds. */
+  /** The maximum memory that a {@link LogApply} holds. */
   private static final long APPLY_BYTES = 24 << 20;
 
   /**
@@ -221,7 +221,10 @@ public final class Importer {
         .orElseThrow();
   }
 
-  /** Twice the files' uncompressed length, for the events and the Raft entries built from them. */
+  /**
+   * Estimates the memory of an apply as twice the files' uncompressed length: once for the events,
+   * and once for the Raft entries built from them.
+   */
   private static long applyBytes(ApplyRequest request) {
     long length =
         LogApply.files(request).stream()
@@ -406,7 +409,7 @@ public final class Importer {
         });
   }
 
-  /** The same text and error type as in TiKV. */
+  /** Returns the error for a missing file, with the same text and type as in TiKV. */
   private static RegionErrorException missing() {
     Error error =
         RegionErrors.staleCommand().error().toBuilder()

@@ -26,10 +26,10 @@ final class KeyRewrite {
   private final boolean plain;
   private final Cf cf;
 
-  /** The start of the range in old keys, encoded as in the file. */
+  /** The start of the range with the old prefix, encoded as in the file. */
   private final byte[] start;
 
-  /** The end of the range in old keys; empty for no bound. */
+  /** The end of the range with the old prefix; empty for no bound. */
   private final byte[] end;
 
   private final boolean endExclusive;
@@ -76,7 +76,7 @@ final class KeyRewrite {
     return plain && key.length > 0 ? KeyCodec.encode(key) : key;
   }
 
-  /** Whether the rule leaves entries unchanged. */
+  /** Returns whether the rule leaves entries unchanged. */
   boolean isIdentity() {
     return Arrays.equals(oldPrefix, newPrefix)
         && rule.getNewTimestamp() == 0
@@ -84,12 +84,12 @@ final class KeyRewrite {
         && rule.getIgnoreBeforeTimestamp() == 0;
   }
 
-  /** The first requested key in the file; empty for no bound. */
+  /** Returns the first requested key in the file; empty for no bound. */
   byte[] start() {
     return start;
   }
 
-  /** Whether this key of the file is past the end of the requested range. */
+  /** Returns whether this key of the file is past the end of the requested range. */
   boolean isPastEnd(byte[] key) {
     if (end.length == 0) {
       return false;
@@ -98,7 +98,7 @@ final class KeyRewrite {
     return endExclusive ? order >= 0 : order > 0;
   }
 
-  /** The new key of an entry, or null if the entry is dropped. */
+  /** Returns the new key of an entry, or null if the entry is dropped. */
   byte @Nullable [] key(byte[] key) {
     if (rule.getIgnoreAfterTimestamp() != 0
         && Long.compareUnsigned(KeyCodec.timestamp(key), rule.getIgnoreAfterTimestamp()) > 0) {
@@ -123,7 +123,10 @@ final class KeyRewrite {
         : KeyCodec.appendTimestamp(KeyCodec.truncateTimestamp(result), rule.getNewTimestamp());
   }
 
-  /** The value for the new key. A write record contains its start_ts, which is rewritten too. */
+  /**
+   * Returns the value for the new key. A write record contains its start_ts, which is rewritten
+   * too.
+   */
   byte[] value(byte[] value) {
     if (rule.getNewTimestamp() == 0 || cf != Cf.WRITE) {
       return value;

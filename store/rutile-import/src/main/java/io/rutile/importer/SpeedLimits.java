@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SpeedLimits {
   /**
-   * @param endNanos when the limit ends, if {@code ends}
+   * @param endNanos the time at which the limit expires, if {@code ends} is set
    */
   private record Limit(long bytesPerSecond, boolean ends, long endNanos) {}
 
@@ -43,7 +43,7 @@ public final class SpeedLimits {
     limits.put(task, new Limit(bytesPerSecond, ttlSeconds != 0, end));
   }
 
-  /** The current limit in bytes per second; {@code Long.MAX_VALUE} for none. */
+  /** Returns the current limit in bytes per second; {@code Long.MAX_VALUE} for none. */
   public synchronized long current() {
     long now = clock.monotonicNanos();
     limits.values().removeIf(limit -> limit.ends() && now - limit.endNanos() >= 0);

@@ -38,7 +38,10 @@ public final class StoredFiles implements ImportedFiles {
     this.folder = new ImportFolder(directory);
   }
 
-  /** Whether a file of that name in the import directory is an SST that waits to be ingested. */
+  /**
+   * Returns whether a file of that name in the import directory is an SST that waits to be
+   * ingested.
+   */
   public static boolean isImportFile(String name) {
     return ImportFolder.isImportFile(name);
   }
@@ -110,17 +113,17 @@ public final class StoredFiles implements ImportedFiles {
   }
 
   /**
-   * Whether any file is waiting for its ingest or is being ingested. A file stays staged until its
-   * whole ingest command has been applied, across restarts too.
+   * Returns whether any file is waiting for its ingest or is being ingested. A file stays staged
+   * until its whole ingest command has been applied, across restarts too.
    */
   public boolean hasStaged() {
     return !folder.staged().isEmpty();
   }
 
   /**
-   * Refuses a file that is unreadable, or whose first or last key is outside the region.
+   * Throws if a file is unreadable, or if its first or last key is outside the region.
    *
-   * @return the range of its keys; empty if the file is missing or has none
+   * @return the range of the file's keys; empty if the file is missing or has no keys
    */
   Optional<KeyRange> requireInside(KvEngine engine, SSTMeta file, Region region) {
     if (!folder.has(file)) {
@@ -176,7 +179,7 @@ public final class StoredFiles implements ImportedFiles {
     }
   }
 
-  /** Whether {@code epoch} is older than {@code other} in either component. */
+  /** Returns whether {@code epoch} is older than {@code other} in either component. */
   static boolean isOlder(RegionEpoch epoch, RegionEpoch other) {
     return epoch.getVersion() < other.getVersion() || epoch.getConfVer() < other.getConfVer();
   }

@@ -53,7 +53,7 @@ class DuplicateScanTest {
     return scan(snapshot(), () -> {});
   }
 
-  /** Key and commit ts of every duplicate above the lower bound 10. */
+  /** Returns key and commit ts of every duplicate above the lower bound 10. */
   private List<String> scan(RegionSnapshot snapshot, Runnable afterBatch) {
     DuplicateDetectRequest request = DuplicateDetectRequest.newBuilder().setMinCommitTs(10).build();
     List<String> found = new ArrayList<>();

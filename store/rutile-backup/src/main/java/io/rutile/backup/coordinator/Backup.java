@@ -27,7 +27,10 @@ record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspa
     }
   }
 
-  /** BR records no range for a transactional backup. */
+  /**
+   * Returns the backup's key range, or all keys if none is recorded, as in BR's transactional
+   * backups.
+   */
   static KeyRange span(BackupMeta meta) {
     List<RawRange> ranges = meta.getRawRangesList();
     return ranges.isEmpty()
@@ -58,9 +61,9 @@ record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspa
   }
 
   /**
-   * Checks that changes of the given cluster and keys can be applied on top of this backup.
+   * Checks that changes from the given cluster and key range can be applied on top of this backup.
    *
-   * @param changes names them in the error
+   * @param changes a description of the changes, for error messages
    */
   void requireBaseOf(String changes, long clusterId, KeyRange keys) {
     if (isRaw()) {
@@ -80,7 +83,7 @@ record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspa
     }
   }
 
-  /** Whether a gap overlaps a span of transactional keys. */
+  /** Returns whether a gap overlaps a span of transactional keys. */
   static boolean touches(LogGap gap, KeyRange span) {
     return gap.overlaps(KeyFormat.TXN.encode(span.start()), KeyFormat.TXN.encode(span.end()));
   }

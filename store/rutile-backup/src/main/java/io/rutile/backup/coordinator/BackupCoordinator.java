@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Takes a backup while the cluster serves. Each store writes the files of the regions that it
- * leads. The backup counts as complete, and gets its {@code backupmeta}, only after GC is known not
- * to have passed it and every file has been found in the storage.
+ * Takes an online backup. Each store writes the files of the regions that it leads. {@code
+ * backupmeta}, which marks the backup as complete, is written only after checking that GC has not
+ * passed the backup ts and that every file is in the storage.
  */
 public final class BackupCoordinator {
   private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -74,8 +74,8 @@ public final class BackupCoordinator {
   }
 
   /**
-   * Returns the erasures since the backup ts. They do not fail the backup, because a cluster that
-   * deletes ranges constantly could then never be backed up.
+   * Returns the gaps that erased history after the backup ts. They do not fail the backup, because
+   * a cluster that deletes ranges constantly could then never be backed up.
    */
   private List<LogGap> erasures(BackupMeta meta) {
     return cluster.gapsSince(meta.getEndVersion()).stream()
@@ -83,7 +83,7 @@ public final class BackupCoordinator {
         .toList();
   }
 
-  /** The metadata without the files. */
+  /** Returns the metadata without the files. */
   private BackupMeta header(BackupSpec spec, long baseTs) {
     APIVersion version = cluster.apiVersion();
     KeyRange span =
@@ -242,7 +242,10 @@ public final class BackupCoordinator {
         .build();
   }
 
-  /** A store may have written to a local directory of the same name instead of a shared one. */
+  /**
+   * Checks that every file is in the storage. A store may have written to a local directory of the
+   * same name instead of a shared one.
+   */
   private void requireFiles(Backup backup) {
     try {
       new BackupVerifier(context).verify(backup, false);

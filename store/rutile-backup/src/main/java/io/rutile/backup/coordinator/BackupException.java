@@ -3,14 +3,16 @@ package io.rutile.backup.coordinator;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A backup or restore was refused or has failed. The message gives the cause and the remedy. */
+/**
+ * Thrown when a backup or restore is rejected or fails. The message gives the cause and the fix.
+ */
 public final class BackupException extends RutileException {
   private static final long serialVersionUID = 1;
 
   /** The cause. Except for the last two kinds, nothing has been written to the cluster. */
   public enum Kind {
     INVALID_ARGUMENT,
-    /** The backups, the log and the cluster do not belong together. */
+    /** The backups, the log and the cluster do not match each other. */
     INCOMPATIBLE,
     /** A file is missing or corrupt, or the key is wrong. */
     CORRUPT,

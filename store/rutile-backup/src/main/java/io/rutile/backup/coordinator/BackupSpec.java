@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What to back up, and where to.
+ * The parameters of a backup.
  *
  * @param raw whether to back up RawKV data instead of transactional data
- * @param backupTs empty to use the current time, or the timestamp of the interrupted backup that is
- *     being resumed
+ * @param backupTs the backup ts; if empty, the current time, or the timestamp of the interrupted
+ *     backup that is being resumed
  * @param base the previous backup, if this one is incremental; must be encrypted with the same key
  */
 public record BackupSpec(
@@ -57,7 +57,7 @@ public record BackupSpec(
     }
   }
 
-  /** A copy whose span is interpreted as relative to a prefix. */
+  /** Returns a copy with {@code prefix} prepended to the key range. */
   public BackupSpec within(byte[] prefix) {
     byte[] end =
         span.end().length == 0 ? Bytes.prefixEnd(prefix) : Bytes.concat(prefix, span.end());

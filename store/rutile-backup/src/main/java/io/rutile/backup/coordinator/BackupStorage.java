@@ -47,7 +47,7 @@ final class BackupStorage {
     this.cipher = cipher;
   }
 
-  /** The checkpoint of an interrupted backup; empty if the storage is unused. */
+  /** Returns the checkpoint of an interrupted backup; empty if the storage is unused. */
   Optional<BackupMeta> checkpoint() {
     if (storage.exists(META)) {
       throw new BackupException(location + " already contains a backup; use a new location");
@@ -72,8 +72,8 @@ final class BackupStorage {
   }
 
   /**
-   * A bucket with a retention policy refuses to overwrite the checkpoint. The failure is ignored,
-   * because it only makes a resumed backup repeat its ranges.
+   * Updates the checkpoint. This fails in a bucket with a retention policy, which forbids
+   * overwrites. Failures are ignored, because they only make a resumed backup repeat some ranges.
    */
   void saveCheckpoint(BackupMeta checkpoint) {
     try {
@@ -84,8 +84,8 @@ final class BackupStorage {
   }
 
   /**
-   * Keeps an existing file: an earlier run may have written it before failing, and some buckets
-   * cannot overwrite it.
+   * Writes the keyspace file unless it exists. An earlier run may have written it before failing,
+   * and some buckets forbid overwrites.
    */
   void saveKeyspaces(List<KeyspaceMeta> keyspaces) {
     if (!storage.exists(KEYSPACES)) {
@@ -104,7 +104,7 @@ final class BackupStorage {
     storage.write(META, encrypt(meta.toByteArray()));
   }
 
-  /** The metadata of a complete backup, with the files of BR's file index moved into its list. */
+  /** Reads the metadata of a complete backup, and flattens BR's file index into the file list. */
   BackupMeta readMeta() {
     if (!storage.exists(META)) {
       throw new BackupException(

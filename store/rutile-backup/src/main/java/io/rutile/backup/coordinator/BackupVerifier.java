@@ -38,9 +38,7 @@ public final class BackupVerifier {
     return backup.meta().getFilesCount();
   }
 
-  /**
-   * @param contents false to compare only sizes
-   */
+  /** Checks the size of every file and, if {@code contents} is set, its SHA-256. */
   void verify(Backup backup, boolean contents) {
     try (ObjectStorage storage = context.storages().open(backup.backend())) {
       context.forEach(

@@ -10,7 +10,9 @@ import java.util.List;
  */
 record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base) {
   /**
-   * An ingest may add versions that are older than the base, which neither the base nor the
+   * Checks that no ingest or erasure has changed the base's data.
+   *
+   * <p>An ingest may add versions that are older than the base, which neither the base nor the
    * incremental backup would contain. Only a full base has the checksums to rule that out. Keys
    * that GC has removed are harmless in themselves, but could mask ingested keys.
    *

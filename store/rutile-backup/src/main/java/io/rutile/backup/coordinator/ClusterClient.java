@@ -30,14 +30,14 @@ public interface ClusterClient {
 
   APIVersion apiVersion();
 
-  /** A new timestamp from PD. */
+  /** Returns a new timestamp from PD. */
   long timestamp();
 
-  /** The stores that hold data, without tombstones and TiFlash. */
+  /** Returns the stores that hold data, without tombstones and TiFlash. */
   List<Long> storeIds();
 
   /**
-   * Regions in key order, from the one that contains {@code start}.
+   * Returns regions in key order, from the one that contains {@code start}.
    *
    * @param end the end key, encoded like {@code start}; empty for no bound
    */
@@ -46,7 +46,7 @@ public interface ClusterClient {
   /** Returns the gaps that ended after the timestamp. A gap is a change that no stream delivers. */
   List<LogGap> gapsSince(long timestamp);
 
-  /** All keyspaces, in the order of their IDs. */
+  /** Returns all keyspaces, ordered by ID. */
   List<KeyspaceMeta> keyspaces();
 
   /** Creates a keyspace with its ID, name, state and config. */
@@ -55,13 +55,14 @@ public interface ClusterClient {
   /** Makes PD allocate only IDs above {@code lastId} for new keyspaces. */
   void reserveKeyspaceIds(int lastId);
 
-  /** The highest GC safe point that applies to any key of the span. */
+  /** Returns the highest GC safe point that applies to any key of the span. */
   long gcSafePoint(KeyRange span);
 
   /**
    * Sets a service GC safe point; a zero {@code ttl} removes it.
    *
-   * @return the minimum service safe point, which is above {@code safePoint} if PD refused it
+   * @return the minimum service safe point, which is above {@code safePoint} if PD rejected the
+   *     update
    */
   long setServiceSafePoint(String serviceId, Duration ttl, long safePoint);
 
@@ -71,19 +72,29 @@ public interface ClusterClient {
   /**
    * Resolves the locks that block a read at {@code timestamp}, or waits briefly for them.
    *
-   * @param resolved receives the transactions that can no longer commit at or below it
+   * @param resolved receives the transactions that can no longer commit at or below {@code
+   *     timestamp}
    */
   void resolveLocks(List<KeyError> locks, long timestamp, List<Long> resolved);
 
   DownloadResponse download(long storeId, DownloadRequest request);
 
-  /** Sent to the peer in the request's context; empty on success. */
+  /**
+   * Ingests SSTs on the peer in the request's context. Returns the region error, or empty on
+   * success.
+   */
   Optional<io.rutile.proto.errorpb.Error> ingest(MultiIngestRequest request);
 
-  /** Sent to the peer in the request's context; the default instance on success. */
+  /**
+   * Applies log files on the peer in the request's context. Returns the error, or the default
+   * instance on success.
+   */
   io.rutile.proto.importsstpb.Error apply(ApplyRequest request);
 
-  /** Sent to the peer in the request's context. The outcome shows in {@link #scanRegions}. */
+  /**
+   * Asks the peer in the request's context to split its region. Use {@link #scanRegions} to check
+   * the outcome.
+   */
   void split(SplitRegionRequest request);
 
   void scatter(List<Long> regionIds);

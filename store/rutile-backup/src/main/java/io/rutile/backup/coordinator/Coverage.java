@@ -13,7 +13,7 @@ final class Coverage {
   private final TreeMap<byte[], KeyRange> missing = new TreeMap<>(Bytes.ORDER);
 
   /**
-   * @param spans disjoint ranges; adjacent ones stay separate, so that no answer crosses their
+   * @param spans disjoint ranges; adjacent ones are not merged, so that no response crosses their
    *     boundary
    */
   Coverage(List<KeyRange> spans) {
@@ -41,7 +41,7 @@ final class Coverage {
     return true;
   }
 
-  /** The first missing ranges; empty when everything is covered. */
+  /** Returns the first missing ranges; empty when everything is covered. */
   List<io.rutile.proto.kvrpcpb.KeyRange> missing(int limit) {
     return missing.values().stream()
         .limit(limit)

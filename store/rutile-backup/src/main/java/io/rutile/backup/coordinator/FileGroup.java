@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * The files of a backup that cover the same keys, one per column family. They are ingested
  * together.
  *
- * @param files none for a range without data
+ * @param files the files; empty for a range without data
  */
 record FileGroup(KeyRange span, List<File> files) {
   /**

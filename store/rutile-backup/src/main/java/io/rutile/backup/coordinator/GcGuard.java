@@ -28,7 +28,8 @@ final class GcGuard {
   }
 
   /**
-   * Also call this when the work is done: the lease may have lapsed meanwhile.
+   * Renews the service safe point. Also call this when the work is done, because the lease may have
+   * expired in the meantime.
    *
    * @throws BackupException if GC has passed the timestamp
    */

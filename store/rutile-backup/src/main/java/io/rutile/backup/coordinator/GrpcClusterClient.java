@@ -38,7 +38,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** {@link ClusterClient} for a real cluster. It closes nothing that it is given. */
+/** A {@link ClusterClient} for a real cluster. The caller owns the dependencies. */
 public final class GrpcClusterClient implements ClusterClient {
   private static final String LABEL_RULE = "/pd/api/v1/config/region-label/rule";
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
@@ -48,8 +48,10 @@ public final class GrpcClusterClient implements ClusterClient {
   @FunctionalInterface
   public interface PdHttpApi {
     /**
-     * @param json the body, as maps, lists and strings; null for none
-     * @throws RutileException when PD refuses or is unreachable
+     * Sends a request to PD.
+     *
+     * @param json the request body, as maps, lists and strings, or null for no body
+     * @throws RutileException if PD rejects the request or is unreachable
      */
     void send(String method, String path, @Nullable Object json);
   }
@@ -82,7 +84,7 @@ public final class GrpcClusterClient implements ClusterClient {
     return known;
   }
 
-  /** Asks any reachable store, since all have the same version. */
+  /** Fetches the API version from any reachable store, since all stores have the same one. */
   private APIVersion askApiVersion() {
     RutileException failure = new BackupException("the cluster has no store");
     for (long storeId : storeIds()) {

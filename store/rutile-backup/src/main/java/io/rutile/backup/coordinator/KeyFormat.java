@@ -14,7 +14,7 @@ record KeyFormat(boolean raw, APIVersion version) {
     return raw && version != APIVersion.V2;
   }
 
-  /** An empty bound stays empty. */
+  /** Encodes a range bound. An empty bound stays empty. */
   byte[] encode(byte[] key) {
     return isUnencoded() ? key : KeyCodec.encodeBound(key);
   }

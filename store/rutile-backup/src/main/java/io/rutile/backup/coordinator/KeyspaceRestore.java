@@ -61,7 +61,8 @@ final class KeyspaceRestore {
   }
 
   /**
-   * The keyspaces that the cluster lacks. Throws if one's name or ID is taken by another keyspace.
+   * Returns the keyspaces that the cluster lacks. Throws if one's name or ID is taken by another
+   * keyspace.
    */
   List<KeyspaceMeta> missing() {
     if (recorded.isEmpty()) {
@@ -157,12 +158,12 @@ final class KeyspaceRestore {
   }
 
   /**
-   * A file may span several keyspaces, so this seeks from the end of each keyspace to the next key
-   * in the cluster.
+   * Returns the IDs of the restored keyspaces that the backup does not record. A file may span
+   * several keyspaces, so this seeks from the end of each keyspace to the next key in the cluster.
    */
   private SortedSet<Integer> unrecordedIds() {
     SortedSet<Integer> seen = new TreeSet<>(recorded.keySet());
-    seen.add(0); // DEFAULT in every cluster
+    seen.add(0); // Keyspace 0 is DEFAULT in every cluster.
     KeyRange allKeyspaces = new KeyRange(keysOf(0).start(), keysOf(ID_MAX).end());
     for (KeyRange file : fileSpans()) {
       KeyRange rest = file.intersection(allKeyspaces);

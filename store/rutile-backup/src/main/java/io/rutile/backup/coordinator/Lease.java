@@ -35,7 +35,7 @@ final class Lease implements AutoCloseable {
     this.release = release;
   }
 
-  /** Runs {@code renew} now, where its failure is thrown, and then periodically. */
+  /** Runs {@code renew} once, propagating any failure, and then periodically in the background. */
   static Lease acquire(String name, CoordinatorContext context, Runnable renew, Runnable release) {
     renew.run();
     Lease lease = new Lease(name, context.clock(), renew, release);

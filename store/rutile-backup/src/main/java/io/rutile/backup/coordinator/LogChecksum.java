@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class LogChecksum {
   static final long MEMORY_BYTES = 48 << 20;
 
-  /** The heap that a commit takes besides its key. */
+  /** The heap size of a commit, excluding its key. */
   private static final int COMMIT_OVERHEAD_BYTES = 160;
 
   /** Streams the events of a file. */
@@ -45,7 +45,7 @@ final class LogChecksum {
   }
 
   /**
-   * @param row null until the long value is found
+   * @param row the row's checksum, or null until its long value is found
    */
   private record Commit(long commitTs, long startTs, boolean isLong, @Nullable Checksum row) {}
 
@@ -54,7 +54,7 @@ final class LogChecksum {
   private final long memoryBytes;
   private final Crc64 crc = new Crc64();
 
-  // The current pass.
+  // The newest commit of each key in the current pass.
   private final NavigableMap<byte[], Commit> newest = new TreeMap<>(Bytes.ORDER);
   private byte[] start;
   private byte[] end;

@@ -16,7 +16,7 @@ import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.List;
 
 /**
- * The part of a log backup that takes a restored backup to the restore point.
+ * The log files to replay from a restored backup to the restore point.
  *
  * @param span the backup's key range; the log's changes to other keys are skipped
  * @param keyspaces the keyspaces of the backup and the log, as of the restore point
@@ -104,7 +104,7 @@ record LogPlan(
     }
   }
 
-  /** The user keys from a file's first to its last. */
+  /** Returns the range of user keys that a file covers. */
   static KeyRange span(LogFile file) {
     return new KeyRange(
         userKey(file.info().getStartKey().toByteArray()),

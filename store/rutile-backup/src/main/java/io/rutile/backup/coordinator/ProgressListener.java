@@ -1,12 +1,15 @@
 package io.rutile.backup.coordinator;
 
-/** Follows the phases of a backup or restore, one at a time. */
+/** Receives the progress of a backup or restore, one phase at a time. */
 @FunctionalInterface
 public interface ProgressListener {
   ProgressListener NONE = (name, total) -> () -> {};
 
   /**
-   * @param total the expected number of steps; an estimate where regions may split meanwhile
+   * Starts a phase.
+   *
+   * @param total the expected number of steps; only an estimate if regions can split during the
+   *     phase
    */
   Phase begin(String name, long total);
 

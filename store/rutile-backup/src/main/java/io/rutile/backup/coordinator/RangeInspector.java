@@ -22,7 +22,7 @@ final class RangeInspector {
   private final ClusterClient cluster;
   private final CoordinatorContext context;
 
-  /** A file group whose keys in the cluster are not those in the backup. */
+  /** A file group whose checksum in the cluster differs from its checksum in the backup. */
   record Difference(FileGroup group, Checksum found) {
     boolean lacksKeys() {
       return found.keys() < group.checksum().keys();
@@ -39,7 +39,10 @@ final class RangeInspector {
     this.context = context;
   }
 
-  /** The column family and key of a lock, a raw entry, or a version newer than {@code afterTs}. */
+  /**
+   * Returns the CF and key of the first lock, raw entry, or version newer than {@code afterTs} in
+   * the span.
+   */
   Optional<File> firstEntry(Backup backup, KeyRange span, long afterTs) {
     // Stores without the probe mode run a backup instead, which includes deletes only if it is
     // incremental.
@@ -52,7 +55,10 @@ final class RangeInspector {
                 File::getStartKey, ByteString.unsignedLexicographicalComparator()));
   }
 
-  /** Compares the backup with what the same backup of the cluster would contain. */
+  /**
+   * Returns the file groups whose checksums differ from those that the same backup of this cluster
+   * would have.
+   */
   List<Difference> differences(Backup backup) {
     List<FileGroup> groups = backup.groups();
     NavigableMap<byte[], Checksum> found = new TreeMap<>(Bytes.ORDER);
@@ -74,8 +80,8 @@ final class RangeInspector {
   }
 
   /**
-   * The checksum of each key's newest version in {@code (fromTs, toTs]}. Deletes count unless
-   * {@code fromTs} is 0.
+   * Returns the checksum of each key's newest version in {@code (fromTs, toTs]}. Deletes count
+   * unless {@code fromTs} is 0.
    */
   Checksum checksum(Backup backup, long fromTs, long toTs) {
     return scan(

@@ -75,7 +75,9 @@ final class RangeScan {
   }
 
   /**
-   * @param operation names the scan in errors
+   * Runs rounds until all ranges are covered, and returns the completed ranges.
+   *
+   * @param operation the name of the scan, for error messages
    * @param onRange called on any thread after each completed range
    * @param onRound called after each round that completed a range
    */

@@ -36,11 +36,12 @@ public final class RestoreCoordinator {
   private final String leaseId;
 
   /**
-   * @param restoreTs the point in time that the data shows; 0 for raw data
-   * @param keys the live keys in the restored range, as counted by the cluster
-   * @param logKeys the keys that the log has changed or deleted
-   * @param expiredKeys raw keys of the backup that are gone from a cluster with TTL
-   * @param warnings one for each restored keyspace whose name the backup lacks
+   * @param restoreTs the point in time that was restored; 0 for raw data
+   * @param keys the number of live keys in the restored range, as counted by the cluster
+   * @param logKeys the number of keys that the log changed or deleted
+   * @param expiredKeys the number of raw keys in the backup that are missing from a cluster with
+   *     TTL
+   * @param warnings one warning for each restored keyspace whose name the backup lacks
    */
   public record Result(
       long restoreTs, long keys, long logKeys, long expiredKeys, List<String> warnings) {}
@@ -61,7 +62,7 @@ public final class RestoreCoordinator {
     plan.backups().forEach(target::requireApiVersion);
     target.awaitTso(plan.restoreTs());
     if (!plan.hasHistory()) {
-      return run(spec, plan, () -> {}); // one version per key, which GC keeps at any safe point
+      return run(spec, plan, () -> {}); // GC keeps a key's only version at any safe point.
     }
     // GC could drop a delete before an older put of the same key is restored, which would revive
     // the key. It could also remove a value as an orphan before its commit record is restored.
@@ -147,7 +148,8 @@ public final class RestoreCoordinator {
   }
 
   /**
-   * Skips a store that is down, because correctness depends on the GC guard and not on import mode.
+   * Switches the mode of every store. A store that is down is skipped, because correctness depends
+   * on the GC guard and not on import mode.
    */
   private void switchMode(SwitchMode mode) {
     for (long storeId : cluster.storeIds()) {

@@ -77,8 +77,8 @@ final class RestoreMarker {
   }
 
   /**
-   * Ignores a failure, so that a backup in read-only storage can be restored. Such a restore cannot
-   * be resumed.
+   * Writes the marker, ignoring failures so that a backup in read-only storage can be restored.
+   * Such a restore cannot be resumed.
    */
   private void write(MetaFile marker) {
     try (ObjectStorage storage = storages.open(backup.backend())) {

@@ -70,23 +70,23 @@ record RestorePlan(List<Backup> backups, Optional<LogPlan> log) {
     return backups.getFirst();
   }
 
-  /** The backups that expect an empty key range. */
+  /** Returns the backups that expect an empty key range. */
   List<Backup> fullBackups() {
     return backups.stream().filter(backup -> !backup.isIncremental()).toList();
   }
 
-  /** Whether newer versions are written on top of the full backup. */
+  /** Returns whether newer versions are written on top of the full backup. */
   boolean hasHistory() {
     return log.isPresent() || backups.getLast().isIncremental();
   }
 
-  /** The oldest timestamp of any data that is written on top of the full backup. */
+  /** Returns the oldest timestamp of any data that is written on top of the full backup. */
   long historyStartTs() {
     long backupTs = first().backupTs();
     return log.map(plan -> Math.min(plan.files().valuesFromTs(), backupTs)).orElse(backupTs);
   }
 
-  /** The point in time that the restored data shows; 0 for most raw backups. */
+  /** Returns the point in time to restore to; 0 for most raw backups. */
   long restoreTs() {
     return log.map(LogPlan::restoreTs)
         .orElseGet(() -> backups.stream().mapToLong(Backup::backupTs).max().orElseThrow());

@@ -27,7 +27,7 @@ public record RestoreSpec(
   /**
    * A log backup to apply after the last backup.
    *
-   * @param restoreTs empty for the log's checkpoint
+   * @param restoreTs the restore point, or empty to restore to the log's checkpoint
    */
   public record Log(StorageBackend storage, CipherInfo cipher, OptionalLong restoreTs) {
     /** Omits the credentials. */

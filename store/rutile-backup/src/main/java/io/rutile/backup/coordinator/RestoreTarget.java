@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** Checks that a cluster is a valid restore target, without changing it. Immutable. */
 final class RestoreTarget {
-  /** How far PD's clock may lag behind the source's before a restore refuses to wait for it. */
+  /** The maximum lag of PD's clock behind the source cluster's that a restore waits out. */
   private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(30);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -38,7 +38,10 @@ final class RestoreTarget {
     }
   }
 
-  /** Versions above the TSO would be invisible, and would then hide newer writes. */
+  /**
+   * Waits until the TSO has passed {@code restoreTs}. Restored versions above the TSO would be
+   * invisible at first, and would later hide newer writes.
+   */
   void awaitTso(long restoreTs) {
     long deadline = context.clock().monotonicNanos() + 2 * CLOCK_SKEW_MAX.toNanos();
     for (long now = cluster.timestamp(); now <= restoreTs; now = cluster.timestamp()) {
@@ -56,8 +59,8 @@ final class RestoreTarget {
   }
 
   /**
-   * Refuses if the backup's key range holds a lock, a raw entry, or a version committed after
-   * {@code afterTs}. Deletes count: they would hide the older versions of the backup.
+   * Throws if the backup's key range holds a lock, a raw entry, or a version committed after {@code
+   * afterTs}. Deletes count, because they would hide the backup's older versions.
    */
   void requireNothingAfter(Backup backup, long afterTs) {
     Optional<File> found = inspector.firstEntry(backup, backup.span(), afterTs);
@@ -84,7 +87,7 @@ final class RestoreTarget {
             + "; restore into an empty cluster");
   }
 
-  /** The file groups that an interrupted restore has not completed. */
+  /** Returns the file groups that an interrupted restore has not completed. */
   List<FileGroup> missingGroups(Backup backup) {
     List<FileGroup> missing = new ArrayList<>();
     for (RangeInspector.Difference difference : inspector.differences(backup)) {

@@ -123,7 +123,7 @@ final class SstRestore {
     return ByteString.copyFrom(uuid);
   }
 
-  /** The range from the first to the last key, inclusive. */
+  /** Returns the range from the first to the last key, inclusive. */
   private Range withoutTimestamps(Range range) {
     return Range.newBuilder()
         .setStart(keys.withoutTimestamp(range.getStart()))

@@ -78,7 +78,7 @@ public final class BackupEndpoint {
     this.workers = new ConcurrencyLimit(settings.threads(), parts.clock());
     try {
       Files.createDirectories(parts.folder());
-      // Only our own temporary files: an operator may well keep backups in a directory of this
+      // Delete only temporary files, because an operator may keep backups in a directory of this
       // name.
       Directories.deleteFiles(parts.folder(), name -> name.matches("\\d+\\.sst"));
     } catch (IOException e) {
@@ -98,8 +98,9 @@ public final class BackupEndpoint {
   /**
    * Serves one request.
    *
-   * @param client receives the responses, on the calling thread; returns whether it wants more
-   * @throws io.rutile.base.error.RutileException when the request names an unknown column family
+   * @param client receives the responses on the calling thread, and returns false to stop the
+   *     backup
+   * @throws io.rutile.base.error.RutileException if the request names an unknown column family
    */
   public void run(BackupRequest request, Predicate<BackupResponse> client) {
     journal.track(
@@ -147,7 +148,7 @@ public final class BackupEndpoint {
         }
       }
     } finally {
-      running.forEach(parts.clock()::join); // they use the storage
+      running.forEach(parts.clock()::join); // Running exports still use the storage.
     }
   }
 

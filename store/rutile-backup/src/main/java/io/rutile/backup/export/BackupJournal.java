@@ -13,8 +13,8 @@ import java.util.SequencedMap;
 import java.util.function.Consumer;
 
 /**
- * This store's share of the latest backups, for the dashboard. A backup arrives as many requests,
- * which have its destination and timestamp in common. Only the client knows whether the backup as a
+ * Records this store's progress in recent backups, for the dashboard. A backup arrives as many
+ * requests with the same destination and timestamp. Only the client knows whether the backup as a
  * whole succeeded. Thread-safe.
  */
 public final class BackupJournal {

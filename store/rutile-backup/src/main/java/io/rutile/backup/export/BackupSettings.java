@@ -37,8 +37,8 @@ public record BackupSettings(
         long partBytes) {
 
   /**
-   * The defaults that derive from the machine and the region size, by key. A thread can pin flushed
-   * memtables, so there is at most one per GB of memory.
+   * Returns the defaults that depend on the machine and the region size, by config key. A backup
+   * thread can pin flushed memtables, so there is at most one per GB of memory.
    */
   public static Map<String, String> derived(int cores, long memoryBytes, long regionBytesMax) {
     return Map.of(

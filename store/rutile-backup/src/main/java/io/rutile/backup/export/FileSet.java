@@ -39,7 +39,7 @@ final class FileSet implements AutoCloseable {
     files.values().forEach(TableFile::finish);
   }
 
-  /** The default CF's file comes before the write CF's, as BR expects. */
+  /** Uploads the files. The default CF's file comes before the write CF's, as BR expects. */
   List<File> save(String name) throws IOException {
     List<File> saved = new ArrayList<>();
     for (TableFile file : files.values()) {

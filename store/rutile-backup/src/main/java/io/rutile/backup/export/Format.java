@@ -38,13 +38,16 @@ final class Format {
     }
   }
 
-  /** API V2 has only the default CF, but BR still names it in the request. */
+  /**
+   * Returns the CF of a raw backup. API V2 has only the default CF, but BR still names it in the
+   * request.
+   */
   private Cf family() {
     boolean only = entries.version() == APIVersion.V2 && request.getCf().equals("default");
     return only ? Cf.DEFAULT : entries.family(request.getCf());
   }
 
-  /** The range of encoded keys; empty bounds stay empty. */
+  /** Encodes a range of user keys. Empty bounds stay empty. */
   KeyRange encoded(byte[] start, byte[] end) {
     return new KeyRange(encoded(start), encoded(end));
   }
@@ -56,24 +59,29 @@ final class Format {
     return request.getIsRawKv() ? entries.encodedKey(userKey) : KeyCodec.encode(userKey);
   }
 
-  /** The first user key at or after a region boundary; an empty bound stays empty. */
+  /** Returns the first user key at or after a region boundary. An empty bound stays empty. */
   byte[] userKey(byte[] bound) {
     boolean unencoded = request.getIsRawKv() && entries.version() != APIVersion.V2;
     return unencoded ? bound : KeyCodec.decodeBound(bound);
   }
 
-  /** Whether a range can contain any user key, since region boundaries are arbitrary bytes. */
+  /**
+   * Returns whether a range can contain a user key. Some cannot, because region boundaries are
+   * arbitrary bytes.
+   */
   boolean canHoldUserKey(KeyRange range) {
     return range.end().length == 0
         || Bytes.compare(userKey(range.start()), userKey(range.end())) < 0;
   }
 
-  /** A range bound in the key format of the backup files. */
+  /** Converts a range bound to the key format of the backup files. */
   byte[] inFile(byte[] userKey) {
     return convert ? RawRows.userKeyInV2(userKey) : userKey;
   }
 
-  /** The start of the next file: the row's key, encoded like a region boundary. */
+  /**
+   * Returns the row's key, encoded like a region boundary, for use as the start of the next file.
+   */
   byte[] boundary(Row row) {
     byte[] key = row.entries().getLast().key();
     if (!request.getIsRawKv()) {
@@ -85,7 +93,9 @@ final class Format {
   }
 
   /**
-   * @param nowSeconds raw entries that have expired by then are left out
+   * Opens the rows of a range.
+   *
+   * @param nowSeconds the time at which TTLs are checked; expired raw entries are skipped
    */
   Rows rows(RegionSnapshot snapshot, KeyRange range, long nowSeconds, MemoryReservation memory) {
     if (!request.getIsRawKv()) {

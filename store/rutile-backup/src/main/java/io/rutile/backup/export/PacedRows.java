@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Pauses an export between batches while the store paces background work. Owned by its thread. */
 final class PacedRows implements Rows {
-  /** About a megabyte. */
+  /** A step reads about a megabyte. */
   private static final int BATCHES_PER_STEP = 16;
 
   /**

@@ -18,7 +18,7 @@ final class Probe {
 
   private Probe() {}
 
-  /** The first lock, or else the first write record after the timestamp. */
+  /** Returns the first lock, or else the first write record after the timestamp. */
   static Optional<File> transactional(RegionSnapshot snapshot, KeyRange range, long afterTs) {
     try (EngineIterator locks = snapshot.iterator(Cf.LOCK, range.start(), range.end(), NO_CACHE)) {
       if (locks.seekToFirst()) {
@@ -40,7 +40,7 @@ final class Probe {
     return Optional.empty();
   }
 
-  /** The first raw entry of API V2, where a deleted or expired version hides older ones. */
+  /** Returns the first raw entry of API V2, where a deleted or expired version hides older ones. */
   static Optional<File> versionedRaw(RegionSnapshot snapshot, KeyRange range) {
     try (EngineIterator entries =
         snapshot.iterator(Cf.DEFAULT, range.start(), range.end(), NO_CACHE)) {
@@ -51,7 +51,7 @@ final class Probe {
     }
   }
 
-  /** The first visible row. */
+  /** Returns the first visible row. */
   static Optional<File> first(Rows rows) {
     return rows.next().stream().findFirst().map(row -> found(row.countedIn(), row.userKey()));
   }

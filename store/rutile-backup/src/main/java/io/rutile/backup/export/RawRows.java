@@ -39,7 +39,7 @@ final class RawRows implements Rows {
   private int largeValue;
 
   /**
-   * @param pairs closed with these rows
+   * @param pairs the cursor to read, which {@link #close} closes
    * @param convert whether the backup is for API V2 and the store is not
    */
   RawRows(

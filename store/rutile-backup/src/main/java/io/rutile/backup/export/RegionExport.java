@@ -108,7 +108,7 @@ final class RegionExport {
     }
   }
 
-  /** Sends one response for the whole range, with file metadata that names no object. */
+  /** Sends one response for the whole range. Its file metadata refers to no stored file. */
   private void describe(Optional<File> file) {
     BackupResponse empty = response(part.range().start(), part.range().end(), List.of());
     responses.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
@@ -176,7 +176,10 @@ final class RegionExport {
     }
   }
 
-  /** GC removes versions even from open snapshots, so this check must run after the last read. */
+  /**
+   * Checks that GC has not passed the oldest timestamp that the backup reads. GC removes versions
+   * even from open snapshots, so this must run after the last read.
+   */
   private void checkRetention() {
     BackupRequest request = task.request();
     if (!request.getIsRawKv()) {
@@ -186,7 +189,10 @@ final class RegionExport {
     }
   }
 
-  /** The name is never parsed; it only has to be unique for each attempt and each store. */
+  /**
+   * Returns a file name. It is never parsed, and only has to be unique for each attempt and each
+   * store.
+   */
   private String name(byte[] start, long storeId, long nowMillis) {
     char divider =
         switch (task.request().getStorageBackend().getBackendCase()) {

@@ -17,7 +17,7 @@ record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
    */
   record Entry(Cf cf, byte[] key, byte[] value) {}
 
-  /** The CF whose file counts this key in its checksum. */
+  /** Returns the CF whose file counts this key in its checksum. */
   Cf countedIn() {
     return entries.getFirst().cf();
   }

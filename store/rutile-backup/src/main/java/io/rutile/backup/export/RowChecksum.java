@@ -21,7 +21,7 @@ final class RowChecksum {
     return bytes;
   }
 
-  /** File metadata with the counts and the checksum set. */
+  /** Returns file metadata with the counts and the checksum set. */
   File.Builder describe() {
     return File.newBuilder().setTotalKvs(keys).setTotalBytes(bytes).setCrc64Xor(crc64Xor);
   }

@@ -14,11 +14,11 @@ public enum ScanMode {
   /** Write SST files. */
   EXPORT(""),
 
-  /** Describe the files, with counts and checksums, without building them. */
+  /** Compute the counts and checksums of the files, without building them. */
   CHECKSUM("rutile:checksum"),
 
   /**
-   * Describe only the first entry of each region that could conflict with restored data: a lock, a
+   * Report only the first entry of each region that could conflict with restored data: a lock, a
    * raw entry, or a write record after {@code start_version} that is not a rollback.
    */
   PROBE("rutile:probe");
@@ -29,7 +29,7 @@ public enum ScanMode {
     this.uniqueId = uniqueId;
   }
 
-  /** A request in this mode that stores nothing. */
+  /** Returns a request in this mode, with the noop storage. */
   public BackupRequest.Builder newRequest() {
     return BackupRequest.newBuilder()
         .setUniqueId(uniqueId)

@@ -23,7 +23,7 @@ final class TxnRows implements Rows {
   private final MemoryReservation memory;
 
   /**
-   * @param from commits at or before it are left out; 0 for a full backup
+   * @param from the exclusive lower bound of commit timestamps; 0 for a full backup
    * @param to the backup ts
    */
   TxnRows(RegionSnapshot snapshot, KeyRange range, long from, long to, MemoryReservation memory) {
@@ -66,7 +66,10 @@ final class TxnRows implements Rows {
     return new Row(userKey, value, List.of(new Row.Entry(Cf.DEFAULT, valueKey, value), write));
   }
 
-  /** A GC fence points to a newer version, which is not in the backup. */
+  /**
+   * Returns the write record without its GC fence, which points to a newer version that is not in
+   * the backup.
+   */
   private static byte[] unfenced(Change.Commit commit) {
     Write write = commit.write();
     Long fence = write.gcFence();

@@ -24,8 +24,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service principal that uses a key vault. As in TiKV, an inline certificate comes first, then
- * a certificate file, then a client secret. Stateless.
+ * Builds the credential of the service principal that accesses a key vault. As in TiKV, an inline
+ * certificate takes precedence, then a certificate file, then a client secret. Stateless.
  */
 final class AzureCredentials {
   private AzureCredentials() {}
@@ -46,7 +46,7 @@ final class AzureCredentials {
     }
   }
 
-  /** The error from Microsoft Entra, if that is why a request failed. */
+  /** Returns the error from Microsoft Entra, if that is why a request failed. */
   static Optional<KmsException> failure(RuntimeException e) {
     return Failures.find(e, MsalServiceException.class)
         .map(answer ->

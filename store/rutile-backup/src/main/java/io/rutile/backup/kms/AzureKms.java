@@ -59,7 +59,8 @@ final class AzureKms implements Kms {
   }
 
   /**
-   * @param authorityHost null for the one in {@code AZURE_AUTHORITY_HOST}, or the public cloud's
+   * @param authorityHost the Microsoft Entra host; if null, {@code AZURE_AUTHORITY_HOST} or else
+   *     the public cloud's host
    */
   AzureKms(
       MasterKeySettings settings, Supplier<HttpClient> transport, @Nullable String authorityHost) {
@@ -153,7 +154,10 @@ final class AzureKms implements Kms {
     }
   }
 
-  /** BR passes on its option {@code AZURE_VAULT_NAME}, which may be just a name. */
+  /**
+   * Returns the vault's URL. BR passes its option {@code AZURE_VAULT_NAME} unchanged, and that may
+   * be just a name.
+   */
   private URI vault() {
     String url = azure.keyvaultUrl();
     return URI.create(url.contains("://") ? url : "https://" + url + ".vault.azure.net");

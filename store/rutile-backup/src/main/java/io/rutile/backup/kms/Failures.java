@@ -8,14 +8,14 @@ import java.util.Optional;
 final class Failures {
   private Failures() {}
 
-  /** An error response of the KMS itself. */
+  /** Converts an error response from the KMS. */
   static KmsException ofService(int status, String reason) {
     return new KmsException(
         isTransient(status) ? Kind.UNAVAILABLE : status == 401 ? Kind.MISCONFIGURED : Kind.REFUSED,
         "HTTP " + status + ": " + reason);
   }
 
-  /** An error response of the service that issues access tokens. */
+  /** Converts an error response from the service that issues access tokens. */
   static KmsException ofTokenService(int status, String reason) {
     return new KmsException(
         isTransient(status) ? Kind.UNAVAILABLE : Kind.MISCONFIGURED,
@@ -26,7 +26,7 @@ final class Failures {
     return status >= 500 || status == 408 || status == 429;
   }
 
-  /** The outermost exception of a type in a chain of causes. */
+  /** Returns the outermost exception of a type in a chain of causes. */
   static <T extends Throwable> Optional<T> find(Throwable failure, Class<T> type) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (type.isInstance(cause)) {

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A fair, resizable semaphore whose waits go through the {@link Clock}, so that a simulation can
- * run its users. Thread-safe.
+ * A fair, resizable semaphore that waits through the {@link Clock}, so that it works in a
+ * simulation. Thread-safe.
  */
 public final class ConcurrencyLimit {
   private final Clock clock;

@@ -18,7 +18,7 @@ public final class MemoryReservation implements AutoCloseable {
   private final Clock clock;
   private long held;
 
-  /** The quota stayed exhausted. */
+  /** Thrown when the memory does not become available in time. */
   public static final class ExhaustedException extends RutileException {
     private static final long serialVersionUID = 1;
 

@@ -111,7 +111,7 @@ final class CheckpointCollector {
     return stores;
   }
 
-  /** What most likely holds the global checkpoint back. */
+  /** Returns what most likely holds the global checkpoint back. */
   String bottleneck() {
     return obstacle == null ? slowest : obstacle;
   }

@@ -8,11 +8,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The best known checkpoint of every key. Keys that no region has reported for stay at 0, so a hole
+ * The best known checkpoint of every key. Keys without a reported checkpoint stay at 0, so a hole
  * in PD's region list cannot be mistaken for progress. Used by one thread.
  */
 final class CheckpointSpans {
-  /** Each span lasts until the next one starts. */
+  /** Checkpoints by start key. Each span ends where the next one starts. */
   private final NavigableMap<byte[], Long> spans = new TreeMap<>(Bytes.ORDER);
 
   CheckpointSpans() {
@@ -38,7 +38,7 @@ final class CheckpointSpans {
     }
   }
 
-  /** The lowest checkpoint of any key of the ranges; 0 for no range. */
+  /** Returns the lowest checkpoint of any key in the ranges, or 0 if there are no ranges. */
   long min(List<KeyRange> ranges) {
     long min = ranges.isEmpty() ? 0 : Long.MAX_VALUE;
     for (KeyRange range : ranges) {

@@ -32,7 +32,7 @@ final class FlushIndex {
         .forEach(paths::add);
   }
 
-  /** The metadata files. */
+  /** Returns the metadata files. */
   NavigableSet<String> paths() {
     return paths;
   }
@@ -53,7 +53,7 @@ final class FlushIndex {
     }
   }
 
-  /** The data files that a metadata file describes. */
+  /** Returns the data files that a metadata file describes. */
   List<LogFile> read(String path) {
     byte[] content = storage.read(path);
     FlushReceipt receipt = receipts.get(path);

@@ -18,7 +18,7 @@ record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long m
   private static final Pattern FORM =
       Pattern.compile(".*/##-d#l#u#p#\\.meta".replace("#", "([0-9A-F]{16})"));
 
-  /** Empty for the names that older versions of TiKV chose. */
+  /** Parses a metadata file's path. Returns empty for the name format of older TiKV versions. */
   static Optional<FlushName> parse(String path) {
     Matcher name = FORM.matcher(path);
     return name.matches()
@@ -32,7 +32,9 @@ record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long m
     return Long.parseUnsignedLong(name.group(group), 16);
   }
 
-  /** Whether the flush behind a metadata file may hold a timestamp of [fromTs, toTs]. */
+  /**
+   * Returns whether the flush with this metadata file may contain a timestamp in [fromTs, toTs].
+   */
   static boolean mayOverlap(String path, long fromTs, long toTs) {
     return parse(path).map(name -> name.maxTs >= fromTs && name.minTs <= toTs).orElse(true);
   }

@@ -29,7 +29,7 @@ record FlushReceipt(String metadata, long checksum, boolean pipelined) {
     return crc.getValue();
   }
 
-  /** All receipts of a log, by the path of their metadata file. */
+  /** Returns all receipts of a log, by the path of their metadata file. */
   static SortedMap<String, FlushReceipt> list(ObjectStorage storage) {
     SortedMap<String, FlushReceipt> receipts = new TreeMap<>();
     for (String path : storage.list(LogLayout.RECEIPTS)) {

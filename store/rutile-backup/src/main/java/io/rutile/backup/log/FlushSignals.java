@@ -7,12 +7,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Requests for a flush and subscribers to flushes; both outlive tasks. Thread-safe. */
+/**
+ * Holds the pending flush request and the subscribers to flush events. Both outlive tasks.
+ * Thread-safe.
+ */
 final class FlushSignals {
   private final List<Consumer<List<FlushEvent>>> subscribers = new CopyOnWriteArrayList<>();
   private @Nullable CompletableFuture<String> request;
 
-  /** Completes with the error of a flush that starts after this call, or with an empty string. */
+  /**
+   * Requests a flush that starts after this call. The future completes with the flush's error, or
+   * with an empty string on success.
+   */
   synchronized CompletableFuture<String> request() {
     if (request == null) {
       request = new CompletableFuture<>();
@@ -20,7 +26,7 @@ final class FlushSignals {
     return request;
   }
 
-  /** The caller must complete the returned future. */
+  /** Removes and returns the pending request, if any. The caller must complete it. */
   synchronized @Nullable CompletableFuture<String> takeRequest() {
     CompletableFuture<String> taken = request;
     request = null;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * unreadable region does not starve the others. Owned by: its thread.
  */
 final class InitialScanner {
-  /** How long regions are scanned before one safe point check confirms them all. */
+  /** How long to scan regions before one safe point check validates all the scans. */
   private static final Duration ROUND = Duration.ofSeconds(1);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -144,7 +144,7 @@ final class InitialScanner {
 
   /**
    * Logs one change. The value of an ordinary prewrite is logged now, because the commit that is
-   * observed later does not carry it.
+   * observed later does not carry it. Returns false if the change could not be buffered.
    */
   private boolean deliver(Observation observation, DeltaScanner changes, Change change) {
     if (change.hasLongValue()) {
@@ -168,7 +168,10 @@ final class InitialScanner {
                 commit.record()));
   }
 
-  /** Waits for memory. Gives up, releasing the snapshot, if no flush is going to free any. */
+  /**
+   * Buffers a change, waiting for memory if necessary. Returns false, so that the snapshot is
+   * released, if no flush is going to free any.
+   */
   private boolean buffer(Observation observation, DeltaScanner changes, LogChange change) {
     while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {
       changes.releaseCursors();

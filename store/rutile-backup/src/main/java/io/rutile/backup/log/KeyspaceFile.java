@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * PD's table of keyspaces, as backups and logs store it: keys carry only a keyspace's ID. The file
- * is a SHA-256 digest followed by a {@code GetAllKeyspacesResponse}. Stateless.
+ * Encodes PD's keyspace metadata for backups and logs, which need it because keys carry only a
+ * keyspace's ID. The file is a SHA-256 digest followed by a {@code GetAllKeyspacesResponse}.
+ * Stateless.
  */
 public final class KeyspaceFile {
   private static final int DIGEST_BYTES = 32;
@@ -24,7 +25,7 @@ public final class KeyspaceFile {
     return Bytes.concat(Sha256.of(table), table);
   }
 
-  /** Empty if the file is corrupt. */
+  /** Returns the keyspaces, or empty if the file is corrupt. */
   public static Optional<List<KeyspaceMeta>> decode(byte[] file) {
     byte[] table = Arrays.copyOfRange(file, Math.min(DIGEST_BYTES, file.length), file.length);
     try {

@@ -79,7 +79,10 @@ final class LockSweeper {
     }
   }
 
-  /** Returns a lock of the oldest transaction that is still alive. */
+  /**
+   * Resolves the region's abandoned locks, and returns a lock of the oldest transaction that is
+   * still alive, if any.
+   */
   private @Nullable LockInfo sweep(RegionLog log, long now) {
     LockInfo alive = null;
     for (LockInfo lock : oneLockPerTransaction(log)) {

@@ -110,7 +110,7 @@ public final class LogAdmin {
             .toByteArray());
   }
 
-  /** The tasks that exist; normally one at most. */
+  /** Returns all tasks. There is normally at most one. */
   public List<LogTask> status() {
     return tasks.all();
   }

@@ -64,10 +64,10 @@ public final class LogApply {
   }
 
   /**
-   * Returns when the region has applied everything.
+   * Returns once the region has applied all changes.
    *
    * @throws io.rutile.base.error.RutileException if a file is corrupt or the region rejects a
-   *     write; some changes may have been written then
+   *     write; some changes may already have been written
    */
   public void run() {
     List<KVMeta> metas = files(request);
@@ -126,7 +126,9 @@ public final class LogApply {
         rule.getNewKeyPrefix().toByteArray(), Arrays.copyOfRange(key, old.length, key.length));
   }
 
-  /** Marks a write record as restored; empty for a record that changes no value. */
+  /**
+   * Returns the write record marked as restored, or an empty array if the record changes no value.
+   */
   private static byte[] marked(byte[] record) {
     Write write = WriteCodec.decode(record);
     return write.type().changesValue()

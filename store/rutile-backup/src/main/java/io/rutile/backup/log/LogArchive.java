@@ -57,9 +57,10 @@ public final class LogArchive {
   /**
    * The files that bring a cluster from one timestamp to another.
    *
-   * @param valuesFromTs the oldest start ts of the commits; values are needed from there on
-   * @param values files of the default column family, to be applied first
-   * @param commits files of the write column family
+   * @param valuesFromTs the oldest start ts of the commits; values are needed from this timestamp
+   *     on
+   * @param values the files of the default CF, to be applied first
+   * @param commits the files of the write CF
    */
   public record Window(long valuesFromTs, List<LogFile> values, List<LogFile> commits) {}
 
@@ -95,22 +96,25 @@ public final class LogArchive {
     return new LogArchive(storage, meta);
   }
 
-  /** The cluster that was logged. */
+  /** Returns the ID of the source cluster. */
   public long clusterId() {
     return meta.getClusterId();
   }
 
-  /** The log has the changes after this timestamp, unless it was truncated. */
+  /** Returns the start ts. The log has the changes after it, unless it was truncated. */
   public long startTs() {
     return meta.getStartVersion();
   }
 
-  /** Changes up to this timestamp may have been deleted; 0 if the log was never truncated. */
+  /**
+   * Returns the timestamp up to which changes may have been deleted, or 0 if the log was never
+   * truncated.
+   */
   public long truncatedTs() {
     return truncatedTs;
   }
 
-  /** The timestamp up to which the log is complete; 0 if it has no checkpoint yet. */
+  /** Returns the timestamp up to which the log is complete; 0 if it has no checkpoint yet. */
   public long checkpoint() {
     return checkpoint;
   }
@@ -134,8 +138,8 @@ public final class LogArchive {
   }
 
   /**
-   * Brings the keyspaces of a backup at {@code fromTs} up to {@code toTs}. A keyspace reaches the
-   * log some time after its creation, so the result may include slightly newer ones.
+   * Returns the keyspaces as of {@code toTs}, given those of a backup at {@code fromTs}. A keyspace
+   * reaches the log some time after its creation, so the result may include slightly newer ones.
    */
   public List<KeyspaceMeta> keyspaces(List<KeyspaceMeta> ofBackup, long fromTs, long toTs) {
     NavigableSet<String> files = new TreeSet<>(storage.list(LogLayout.KEYSPACES));
@@ -160,7 +164,9 @@ public final class LogArchive {
                 new LogBackupException(LogBackupException.Kind.CORRUPT, file + " is corrupt"));
   }
 
-  /** The files for the commits in (fromTs, toTs]. Fails if one is missing or truncated. */
+  /**
+   * Returns the files for the commits in (fromTs, toTs]. Fails if a file is missing or truncated.
+   */
   public Window window(long fromTs, long toTs) {
     FlushIndex index = new FlushIndex(storage, truncatedTs);
     List<LogFile> files = new ArrayList<>();

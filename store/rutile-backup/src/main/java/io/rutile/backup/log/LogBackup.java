@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The store side of log backup: while a task exists, it logs the changes of the regions that the
- * store leads. One task runs at a time, as in BR. The package comment has the design.
+ * store leads. One task runs at a time, as in BR. See the package comment for the design.
  *
  * <p>This class connects the store to the current {@link LogSession}. Its monitor orders leadership
  * changes with session changes, and is never held during I/O. Thread-safe.
@@ -90,7 +90,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Whether this store takes part in tasks, by {@code log-backup.enable}. */
+  /** Returns whether log backup is enabled on this store ({@code log-backup.enable}). */
   public boolean isEnabled() {
     return watcher != null;
   }
@@ -99,13 +99,13 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return readings;
   }
 
-  /** The memory of changes that are not in external storage yet. */
+  /** Returns the memory used by changes that are not in external storage yet. */
   public long heldBytes() {
     TaskContext context = current;
     return context == null ? 0 : context.memory.heldBytes();
   }
 
-  /** The bound of {@link #heldBytes}, which only a single larger change can exceed. */
+  /** Returns the limit on {@link #heldBytes}. Only a single oversized change can exceed it. */
   public long quotaBytes() {
     return LogMemory.quotaBytes(settings.bytesMax());
   }
@@ -127,7 +127,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
             .toCompletableFuture();
   }
 
-  /** The task that runs here; empty for none. */
+  /** Returns the name of the task that runs on this store, or an empty string. */
   public String taskName() {
     TaskContext context = current;
     return context == null ? "" : context.task().name();
@@ -147,7 +147,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return signals.subscribe(subscriber);
   }
 
-  /** The checkpoint of each region, or an error if this store does not have it. Blocks. */
+  /** Returns the checkpoint of each region, or an error if this store does not have it. Blocks. */
   public List<RegionCheckpoint> checkpoints(List<RegionIdentity> regions) {
     TaskContext context = regions.isEmpty() ? null : verifiedContext();
     return regions.stream()
@@ -183,7 +183,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return answer.build();
   }
 
-  /** Whether the region needs resolved timestamps. */
+  /** Returns whether the region needs resolved timestamps. */
   public boolean follows(long regionId) {
     TaskContext context = current;
     return context != null && context.regions.get(regionId) != null;

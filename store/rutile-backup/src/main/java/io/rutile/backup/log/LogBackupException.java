@@ -10,7 +10,7 @@ public final class LogBackupException extends RutileException {
   public enum Kind {
     /** A task exists already, or the storage holds another backup. */
     IN_USE("InUse", ErrorCategory.CALLER),
-    /** The task asks for a log that could not be restored. */
+    /** The task's options would produce a log that cannot be restored. */
     UNSUPPORTED("Unsupported", ErrorCategory.CALLER),
     /** The storage holds no log. */
     NO_LOG("NoLog", ErrorCategory.CALLER),

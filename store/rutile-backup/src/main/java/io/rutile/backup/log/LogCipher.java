@@ -35,8 +35,10 @@ final class LogCipher {
   }
 
   /**
+   * Creates the cipher for a task.
+   *
    * @throws io.rutile.base.error.RutileException if the task's encryption is not available on this
-   *     store; nothing may be logged then
+   *     store, in which case nothing may be logged
    */
   static LogCipher of(StreamBackupTaskSecurityConfig requested, SealedKeys sealer) {
     return switch (requested.getEncryptionCase()) {
@@ -96,10 +98,10 @@ final class LogCipher {
   }
 
   /**
-   * The inverse of {@link #encrypt}.
+   * Decrypts a file that {@link #encrypt} produced.
    *
    * @param keys the keys supplied for the restore
-   * @throws StorageException if none of them fits this file
+   * @throws StorageException if none of the keys matches this file
    */
   static InputStream decrypt(
       InputStream stored, FileEncryptionInfo encryption, ApplyRequest keys, SealedKeys sealer) {

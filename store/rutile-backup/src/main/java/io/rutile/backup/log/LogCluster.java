@@ -13,7 +13,7 @@ import java.util.List;
  * response. Thread-safe.
  */
 public interface LogCluster {
-  /** A new TSO timestamp. */
+  /** Returns a new TSO timestamp. */
   long timestamp();
 
   /**
@@ -23,13 +23,15 @@ public interface LogCluster {
    */
   boolean setServiceSafePoint(String serviceId, long ttlSeconds, long safePoint);
 
-  /** The highest GC safe point that applies to any key of the ranges. */
+  /** Returns the highest GC safe point that applies to any key of the ranges. */
   long gcSafePoint(List<KeyRange> ranges);
 
-  /** All keyspaces, in the order of their IDs. */
+  /** Returns all keyspaces, ordered by ID. */
   List<KeyspaceMeta> keyspaces();
 
-  /** PD's regions in [start, end), in key order. The list may be stale and may have holes. */
+  /**
+   * Returns pD's regions in [start, end), in key order. The list may be stale and may have holes.
+   */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 
   /** Calls {@link LogBackup#checkpoints} on a store. */

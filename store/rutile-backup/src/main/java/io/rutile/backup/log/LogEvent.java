@@ -28,7 +28,7 @@ public record LogEvent(byte[] key, byte[] value) {
     out.putInt(key.length).put(key).putInt(value.length).put(value);
   }
 
-  /** Visits every event of a file's plain bytes. */
+  /** Visits every event of a decrypted, decompressed file. */
   static void forEach(InputStream in, Consumer<LogEvent> visitor) throws IOException {
     byte[] length;
     while ((length = in.readNBytes(Integer.BYTES)).length > 0) {

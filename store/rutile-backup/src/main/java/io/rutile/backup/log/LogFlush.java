@@ -28,9 +28,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one flush: the data, then its metadata, then the receipt, so that nothing ever refers to
- * an object that is not there. Files and objects are cut by size, which bounds the memory needed on
- * top of the changes themselves. Used once, by one thread.
+ * Writes one flush: the data, then its metadata, then the receipt, so that nothing ever refers to a
+ * missing object. Files and objects are split by size, which bounds the memory needed on top of the
+ * changes themselves. Used once, by one thread.
  */
 final class LogFlush {
   private static final int TABLE_PREFIX_LENGTH = 9;
@@ -38,10 +38,10 @@ final class LogFlush {
   private static final int OBJECT_BYTES = 8 << 20;
 
   /**
-   * Groups changes into data files.
+   * The key by which changes are grouped into data files.
    *
-   * @param meta whether they are schema keys, which BR reads by itself
-   * @param table 0 for keys of no table
+   * @param meta whether the changes are to schema keys, which BR reads itself
+   * @param table the table ID, or 0 for keys outside any table
    */
   private record FileKey(boolean meta, long table, Region region, Cf cf) {
     static final Comparator<FileKey> ORDER =
@@ -91,7 +91,10 @@ final class LogFlush {
     writeMetadata();
   }
 
-  /** Null for RawKV data of API V1, since the log holds only transactions. */
+  /**
+   * Returns the file that a change belongs in, or null for RawKV data of API V1, since the log
+   * holds only transactions.
+   */
   private static @Nullable FileKey fileKey(Region region, LogChange change) {
     byte[] userKey;
     try {
@@ -137,7 +140,7 @@ final class LogFlush {
    * twice, and the engine keeps the last write.
    */
   private static List<LogChange> lastOfEachKey(List<LogChange> changes) {
-    changes.sort((a, b) -> Bytes.compare(a.key(), b.key())); // stable
+    changes.sort((a, b) -> Bytes.compare(a.key(), b.key())); // The sort is stable.
     List<LogChange> last = new ArrayList<>(changes.size());
     for (LogChange change : changes) {
       if (!last.isEmpty() && Arrays.equals(last.getLast().key(), change.key())) {

@@ -71,8 +71,8 @@ final class LogFlusher {
   }
 
   /**
-   * Whether a region has missed a flush. If its leader keeps moving, it could miss the flushes of
-   * every store, and hold back the global checkpoint without limit.
+   * Returns whether a region has missed a flush. If its leader keeps moving, it could miss the
+   * flushes of every store, and hold back the global checkpoint without limit.
    */
   private boolean hasOverdueRegion(long checkPeriodNanos) {
     long now = context.clock.monotonicNanos();

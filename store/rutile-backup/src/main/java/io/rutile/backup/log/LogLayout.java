@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a log keeps what. Everything outside {@code rutile/} is in BR's layout, and BR ignores that
+ * A log's file layout. Everything outside {@code rutile/} is in BR's layout, and BR ignores that
  * directory. Stateless.
  *
  * <pre>
@@ -65,7 +65,10 @@ final class LogLayout {
         index);
   }
 
-  /** The flush that wrote a data object; empty for any other name. */
+  /**
+   * Returns the timestamp of the flush that wrote a data object, or empty if the name is not that
+   * of a data object.
+   */
   static OptionalLong flushOf(String object) {
     Matcher name = DATA_OBJECT.matcher(object);
     return name.matches()
@@ -73,7 +76,7 @@ final class LogLayout {
         : OptionalLong.empty();
   }
 
-  /** These names sort by time. */
+  /** Returns the name of a keyspace file. The names sort by timestamp. */
   static String keyspaceFile(long timestamp) {
     return KEYSPACES + Texts.format("%016X", timestamp);
   }
@@ -101,7 +104,9 @@ final class LogLayout {
     }
   }
 
-  /** Returns false if the storage refuses. */
+  /**
+   * Overwrites an object. Returns false if the storage rejects the write with a permanent error.
+   */
   private static boolean replace(ObjectStorage storage, String name, byte[] content) {
     try {
       storage.write(name, content);
@@ -114,7 +119,10 @@ final class LogLayout {
     }
   }
 
-  /** These names sort by checkpoint, and after the advancers' own files. */
+  /**
+   * Returns the name of a write-once checkpoint. The names sort by checkpoint, and after the
+   * advancers' own files.
+   */
   private static String writeOnceCheckpoint(long checkpoint) {
     return WRITE_ONCE_CHECKPOINTS + Texts.format("%016X.ts", checkpoint);
   }

@@ -53,7 +53,7 @@ final class LogMemory {
     flushRequested.set(true);
   }
 
-  /** Whether a flush should start now; the caller then starts one. */
+  /** Returns whether a flush should start now. If so, the caller must start one. */
   boolean needsFlush() {
     return (flushRequested.getAndSet(false) && held.get() > 0) || isFull();
   }

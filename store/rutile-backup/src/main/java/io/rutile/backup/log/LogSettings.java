@@ -36,7 +36,9 @@ public record LogSettings(
 
   private static final Duration LAG_MARGIN = Duration.ofSeconds(5);
 
-  /** The checkpoint lag beyond which the flush and resolve intervals cannot be the cause. */
+  /**
+   * Returns the checkpoint lag beyond which the flush and resolve intervals cannot be the cause.
+   */
   public Duration lagLimit() {
     return flushInterval.plus(resolveInterval).multipliedBy(2).plus(LAG_MARGIN);
   }

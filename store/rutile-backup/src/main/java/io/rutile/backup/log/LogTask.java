@@ -10,14 +10,15 @@ import io.rutile.proto.backup.StreamBackupTaskInfo;
 import java.util.List;
 
 /**
- * A log backup task as PD held it at one revision.
+ * A log backup task as stored in PD at one revision.
  *
  * @param encodedInfo the stored form of {@code info}. It identifies the task: one that is stopped
  *     and started again under the same name is a different task
- * @param ranges encoded keys, in order
- * @param globalCheckpoint every change up to it is durably in the log; 0 until there is one
+ * @param ranges the ranges of encoded keys, in key order
+ * @param globalCheckpoint the timestamp up to which every change is durably in the log; 0 if there
+ *     is none yet
  * @param storageCheckpoint the global checkpoint as last written to external storage, which is how
- *     far a restore can go; 0 until there is one
+ *     far a restore can go; 0 if there is none yet
  * @param errors the last error of each store that reported one
  */
 public record LogTask(
@@ -43,12 +44,14 @@ public record LogTask(
     return info.getName();
   }
 
-  /** The timestamp after which a store that takes over a region has to log its changes. */
+  /** Returns the timestamp after which a store that takes over a region has to log its changes. */
   public long resumeTs() {
     return Math.max(info.getStartTs(), globalCheckpoint);
   }
 
-  /** The errors that are newer than the checkpoint, or all of them once the task has failed. */
+  /**
+   * Returns the errors that are newer than the checkpoint, or all of them once the task has failed.
+   */
   public List<StreamBackupError> currentErrors() {
     long checkpointMillis = TimeStamp.physicalMillis(storageCheckpoint);
     return errors.stream()
@@ -56,7 +59,7 @@ public record LogTask(
         .toList();
   }
 
-  /** Whether an error only reports the cause of a lag, as opposed to a failure. */
+  /** Returns whether an error only reports the cause of a lag, as opposed to a failure. */
   public static boolean isStall(StreamBackupError error) {
     return error.getErrorCode().equals(STALL_CODE);
   }

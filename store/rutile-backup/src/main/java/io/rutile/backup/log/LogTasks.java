@@ -42,7 +42,7 @@ record LogTasks(TaskBoard board) {
         .toList();
   }
 
-  /** The current state of a task; empty once it has been stopped. */
+  /** Returns the current state of a task, or empty if it has been stopped. */
   Optional<LogTask> reload(LogTask task) {
     return all().stream().filter(task::isSameTask).findFirst();
   }
@@ -79,7 +79,7 @@ record LogTasks(TaskBoard board) {
         errors);
   }
 
-  /** The pairs under a prefix, with the prefix taken off their keys. */
+  /** Returns the entries under a prefix, with the prefix stripped from their keys. */
   private static SortedMap<String, ByteString> under(
       SortedMap<String, ByteString> pairs, String prefix) {
     SortedMap<String, ByteString> found = new TreeMap<>();

@@ -25,8 +25,8 @@ public final class LogTruncation {
       TimeStamp.compose(Duration.ofDays(1).toMillis(), 0);
 
   /**
-   * @param truncatedTs the truncation point now in force, which an earlier run may have set higher
-   * @param dataObjects how many were deleted
+   * @param truncatedTs the effective truncation point, which an earlier run may have set higher
+   * @param dataObjects the number of data objects deleted
    */
   public record Result(long truncatedTs, long dataObjects) {}
 
@@ -42,7 +42,10 @@ public final class LogTruncation {
     this.index = new FlushIndex(storage, log.truncatedTs());
   }
 
-  /** Afterwards the log serves every backup that was taken at or after {@code untilTs}. */
+  /**
+   * Truncates the log. It still supports restores from every backup taken at or after {@code
+   * untilTs}.
+   */
   public static Result run(ObjectStorage storage, long untilTs) {
     LogArchive log = LogArchive.open(storage);
     if (Long.compareUnsigned(untilTs, log.checkpoint()) > 0) {
@@ -65,7 +68,10 @@ public final class LogTruncation {
     return new Result(Math.max(untilTs, log.truncatedTs()), truncation.deletedObjects);
   }
 
-  /** Commits after the truncation point need values that were prewritten before it. */
+  /**
+   * Returns the oldest timestamp to keep. Commits after the truncation point need values that were
+   * prewritten before it.
+   */
   private long oldestNeeded(long untilTs) {
     index.requireComplete(untilTs, checkpoint);
     return index.paths().stream()
@@ -88,7 +94,7 @@ public final class LogTruncation {
         name.ifPresent(kept -> keptFlushes.add(kept.flushTs()));
         continue;
       }
-      // In this order, nothing ever refers to a file that is gone.
+      // Deleting in this order ensures that nothing refers to a deleted file.
       FlushReceipt receipt = index.receipts().get(path);
       if (receipt != null) {
         storage.delete(receipt.path());
@@ -99,10 +105,10 @@ public final class LogTruncation {
   }
 
   /**
-   * Values are also needed while their transactions may still commit. The checkpoint cannot pass an
-   * ordinary lock, so ordinary transactions have ended once the checkpoint has passed the flush. It
-   * can pass the lock of a pipelined transaction, whose values earlier releases logged before the
-   * commit.
+   * Returns whether a file must be kept. Values are also needed while their transactions may still
+   * commit. The checkpoint cannot pass an ordinary lock, so ordinary transactions have ended once
+   * the checkpoint has passed the flush. It can pass the lock of a pipelined transaction, whose
+   * values earlier releases logged before the commit.
    */
   private boolean isNeeded(String path, LogFile file, long keepFromTs) {
     if (file.info().getMaxTs() >= keepFromTs) {

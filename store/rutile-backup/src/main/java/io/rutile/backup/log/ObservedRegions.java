@@ -52,8 +52,9 @@ final class ObservedRegions {
   }
 
   /**
-   * Starts observing a region from scratch, from a timestamp up to which the whole cluster is
-   * logged.
+   * Starts observing a region from scratch.
+   *
+   * @param checkpoint a timestamp up to which the whole cluster is logged
    */
   void add(Region region, long checkpoint) {
     remove(region.getId());
@@ -93,16 +94,16 @@ final class ObservedRegions {
     return logs.get(regionId);
   }
 
-  /** A live view. */
+  /** Returns a live view of the observed regions. */
   Collection<RegionLog> all() {
     return logs.values();
   }
 
-  /** The regions that need a scan. Only the scanner calls it. */
+  /** Returns the regions that need a scan. Called only by the scanner. */
   List<RegionLog> unscanned() {
     List<RegionLog> found = new ArrayList<>();
     for (Long id : List.copyOf(unscanned)) {
-      unscanned.remove(id); // before the check, so that a concurrent addition is not lost
+      unscanned.remove(id); // Remove before checking, so that a concurrent addition is not lost.
       RegionLog log = logs.get(id);
       if (log != null && log.needsScan()) {
         unscanned.add(id);
@@ -112,7 +113,7 @@ final class ObservedRegions {
     return found;
   }
 
-  /** Whether this store leads the task's first key. */
+  /** Returns whether this store leads the task's first key. */
   boolean leadsFirstKey() {
     RegionLog log = logs.get(firstRegionId);
     return log != null && hasFirstKey(log.region());
@@ -167,7 +168,9 @@ final class ObservedRegions {
     return record.length > 0 && (record[0] == 'P' || record[0] == 'D');
   }
 
-  /** The start timestamps of the pipelined transactions in an entry, which may hold several. */
+  /**
+   * Returns the start timestamps of the pipelined transactions in an entry, which may hold several.
+   */
   private static Set<Long> pipelinedTransactions(AppliedBatch batch) {
     Set<Long> found = new HashSet<>();
     for (Modify modify : batch.modifies()) {
@@ -185,7 +188,7 @@ final class ObservedRegions {
     return found;
   }
 
-  /** A leader's snapshot of the region in the epoch of its log. Blocks. */
+  /** Takes a leader snapshot of the region, at the epoch that {@code log} has. Blocks. */
   RegionSnapshot snapshot(RegionLog log) {
     Region region = log.region();
     Peer peer =

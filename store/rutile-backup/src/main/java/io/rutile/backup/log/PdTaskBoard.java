@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** {@link TaskBoard} in PD, where BR and TiDB look for it. */
+/** A {@link TaskBoard} backed by PD, where BR and TiDB also read log backup metadata. */
 public record PdTaskBoard(PdClient pd) implements TaskBoard {
   @Override
   public SortedMap<String, ByteString> get(String prefix) {
@@ -38,7 +38,10 @@ public record PdTaskBoard(PdClient pd) implements TaskBoard {
     return found;
   }
 
-  /** All keyspaces in the order of their IDs, as of one revision. TiKV's PD has them here too. */
+  /**
+   * Returns all keyspaces as of one revision, ordered by ID. TiKV's PD stores them under the same
+   * keys.
+   */
   public List<KeyspaceMeta> keyspaces() {
     List<KeyspaceMeta> keyspaces = new ArrayList<>();
     get("/pd/" + Long.toUnsignedString(pd.clusterId()) + "/keyspaces/meta/")
@@ -63,7 +66,7 @@ public record PdTaskBoard(PdClient pd) implements TaskBoard {
       if (e.kind() != PdException.Kind.UNIMPLEMENTED) {
         throw e;
       }
-      return false; // as in get: such a PD has no task, and keeps no gaps
+      return false; // A PD without the meta storage service has no tasks and keeps no gaps.
     }
   }
 

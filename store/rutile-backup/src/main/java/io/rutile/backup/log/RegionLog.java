@@ -39,7 +39,7 @@ final class RegionLog {
   /**
    * The input of a flush. Its memory stays reserved until the flush releases it.
    *
-   * @param reached the region's checkpoint once this and all earlier takes are durable
+   * @param reached the region's checkpoint once this and all earlier batches are durable
    */
   record Taken(RegionLog log, long reached, List<LogChange> changes, long bytes) {}
 
@@ -56,7 +56,7 @@ final class RegionLog {
   }
 
   /**
-   * @param checkpoint everything up to it is in the log already
+   * @param checkpoint the timestamp up to which the region's changes are already in the log
    * @param onScanNeeded runs when {@link #needsScan} may have become true; must be short
    */
   RegionLog(
@@ -106,7 +106,7 @@ final class RegionLog {
     }
   }
 
-  /** Starts the pending rescan; null if the region needs a new observation instead. */
+  /** Starts the pending rescan. Returns null if the region needs a new observation instead. */
   synchronized @Nullable Observation beginRescan() {
     if (current == null || !current.scanned || current.running != null) {
       return null;
@@ -163,12 +163,18 @@ final class RegionLog {
     return checkpoint;
   }
 
-  /** Falls back to the checkpoint until the first resolved ts arrives. */
+  /**
+   * Returns the resolved ts, or the checkpoint if that is higher, as it is until the first resolved
+   * ts arrives.
+   */
   synchronized long resolvedTs() {
     return Math.max(resolvedTs, checkpoint);
   }
 
-  /** When the next scan may start; the region that has been due longest goes first. */
+  /**
+   * Returns the time at which the next scan may start. The region that has been due longest is
+   * scanned first.
+   */
   synchronized long scanDueNanos() {
     return scanDueNanos;
   }
@@ -199,7 +205,7 @@ final class RegionLog {
       }
     }
 
-    /** Buffers changes; false when they do not fit or the observation is cancelled. */
+    /** Buffers changes. Returns false if they do not fit or the observation is cancelled. */
     boolean tryAdd(List<LogChange> more) {
       long size = 0;
       for (LogChange change : more) {
@@ -215,7 +221,7 @@ final class RegionLog {
       }
     }
 
-    /** The rescan in progress; null during the initial scan. */
+    /** Returns the rescan in progress, or null during the initial scan. */
     @Nullable Rescan rescan() {
       synchronized (RegionLog.this) {
         return running;
@@ -248,7 +254,7 @@ final class RegionLog {
       onScanNeeded.run();
     }
 
-    /** The timestamp up to which no scan is outstanding. */
+    /** Returns the timestamp up to which no scan is outstanding. */
     private long completeTs() {
       Rescan outstanding = wanted == null ? running : wanted.plus(running);
       return !scanned ? 0 : outstanding == null ? Long.MAX_VALUE : outstanding.sinceTs();

@@ -32,7 +32,7 @@ public final class RemoteLogCluster implements LogCluster {
   private final LockResolver resolver;
 
   /**
-   * @param api the version that requests to resolve locks declare
+   * @param api the API version to send in lock resolution requests
    */
   public RemoteLogCluster(PdClient pd, ChannelPool channels, APIVersion api, Clock clock) {
     this.pd = pd;

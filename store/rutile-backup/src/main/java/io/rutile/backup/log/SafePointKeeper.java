@@ -28,7 +28,7 @@ final class SafePointKeeper {
     this.clock = clock;
   }
 
-  /** Follows the task that PD has now, if any. */
+  /** Updates the safe point for PD's current task, or releases it if there is no task. */
   void update(@Nullable LogTask task) {
     if (known != null && (task == null || !task.isSameTask(known))) {
       release(cluster, known.info());
@@ -46,7 +46,7 @@ final class SafePointKeeper {
     }
   }
 
-  /** Returns false when GC has already passed the timestamp. */
+  /** Sets the task's service safe point. Returns false if GC has already passed the timestamp. */
   static boolean hold(LogCluster cluster, StreamBackupTaskInfo task, long timestamp, Duration ttl) {
     return cluster.setServiceSafePoint(serviceId(task), ttl.toSeconds(), timestamp);
   }

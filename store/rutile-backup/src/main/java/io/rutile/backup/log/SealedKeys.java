@@ -35,7 +35,7 @@ public final class SealedKeys {
   private static final String KMS_VENDOR = "kms_vendor";
   private static final String KMS_CIPHERTEXT = "kms_ciphertext_key";
 
-  /** Our addition, which TiKV and BR ignore. */
+  /** A Rutile extension, which TiKV and BR ignore. */
   private static final String KMS_KEY_VERSION = "kms_key_version";
 
   private static final ByteString AES_GCM = ByteString.copyFromUtf8("aes256-gcm");
@@ -64,7 +64,7 @@ public final class SealedKeys {
   }
 
   /**
-   * Follows rotations of the KMS keys. A key that its KMS now refuses is dropped, because data
+   * Picks up rotations of the KMS keys. A key that its KMS now rejects is dropped, because data
    * sealed with it might never be decrypted.
    */
   synchronized void refresh() {
@@ -140,7 +140,8 @@ public final class SealedKeys {
   }
 
   /**
-   * The first result that one of the master keys gives; empty if all are usable but none gives one.
+   * Tries each master key in order and returns the first result, or empty if all keys are usable
+   * but none gives a result.
    *
    * @throws StorageException if there is no result and some master key was unusable
    */
@@ -174,7 +175,7 @@ public final class SealedKeys {
         .orElseGet(() -> StorageException.refused(message));
   }
 
-  /** A key file is read every time, since it may be replaced. */
+  /** Opens a master key. A key file is not cached, since it may be replaced. */
   private Optional<MasterKeySource> source(MasterKeySettings settings) {
     return settings.type().equals(MasterKeySettings.KMS)
         ? kmsSource(settings)

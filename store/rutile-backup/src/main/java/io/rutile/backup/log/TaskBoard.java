@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * per byte. Reads and commits are linearizable. Blocks. Thread-safe.
  */
 public interface TaskBoard {
-  /** All pairs under a prefix, as of one revision. */
+  /** Returns all entries under a prefix, as of one revision. */
   SortedMap<String, ByteString> get(String prefix);
 
   /** Applies all edits if all conditions hold, atomically; returns whether they held. */
   boolean commit(List<Condition> conditions, List<Edit> edits);
 
-  /** The key has this value, or is absent for null. */
+  /** Requires that the key has this value, or that it is absent if the value is null. */
   record Condition(String key, @Nullable ByteString value) {}
 
   sealed interface Edit {}

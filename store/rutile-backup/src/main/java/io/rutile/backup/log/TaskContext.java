@@ -39,7 +39,7 @@ final class TaskContext {
     return settings.get();
   }
 
-  /** The task as the store last saw it in PD. */
+  /** Returns the task as the store last read it from PD. */
   LogTask task() {
     return task;
   }
@@ -57,7 +57,7 @@ final class TaskContext {
     return stopped;
   }
 
-  /** Whether a checkpoint is further behind than {@link LogSettings#lagLimit} allows. */
+  /** Returns whether a checkpoint is further behind than {@link LogSettings#lagLimit} allows. */
   boolean isLagging(long checkpoint, long nowTs) {
     return TimeStamp.physicalMillis(nowTs) - TimeStamp.physicalMillis(checkpoint)
         > settings().lagLimit().toMillis();

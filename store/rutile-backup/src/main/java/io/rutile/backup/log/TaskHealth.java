@@ -56,7 +56,7 @@ final class TaskHealth {
     this.failures = failures;
   }
 
-  /** A job failed and will be retried. */
+  /** Records a failure of a job that will be retried. */
   void onFailure(Job job, RuntimeException failure) {
     onFailure(job, describe(failure), failure);
   }
@@ -107,7 +107,10 @@ final class TaskHealth {
     problems.remove(job);
   }
 
-  /** The log can no longer be made complete: the task has to stop. */
+  /**
+   * Records an error after which the log can no longer be made complete, so that the task has to
+   * stop.
+   */
   void onFatal(LogBackupException error) {
     LOG.atError()
         .addKeyValue("task", task.name())
@@ -129,7 +132,7 @@ final class TaskHealth {
     return fatal != null || problems.values().stream().anyMatch(Problem::failure);
   }
 
-  /** All current problems as one error; null when there are none. */
+  /** Returns all current problems as one error, or null if there are none. */
   synchronized @Nullable StreamBackupError lastError() {
     if (problems.isEmpty()) {
       return null;
@@ -153,7 +156,7 @@ final class TaskHealth {
         .build();
   }
 
-  /** The text of a failure without the task's credentials, which a server may have echoed. */
+  /** Returns a failure's message without the task's credentials, which a server may have echoed. */
   String describe(RuntimeException failure) {
     String text = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     S3 s3 = task.info().getStorage().getS3();

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * fails with a retryable region error instead. Thread-safe.
  */
 public interface UnloggedWrites {
-  /** For a store that belongs to no cluster with log backup. */
+  /** An implementation that records no gaps, for a store outside a cluster with log backup. */
   UnloggedWrites UNRECORDED =
       new UnloggedWrites() {
         @Override
@@ -37,7 +37,7 @@ public interface UnloggedWrites {
       };
 
   /**
-   * Does not block.
+   * Records the gap and then runs the write. Does not block.
    *
    * @param range the encoded keys that the write may touch
    */
@@ -46,7 +46,9 @@ public interface UnloggedWrites {
   /** Like {@link #run}, on the caller's thread. */
   void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write);
 
-  /** The cluster's gaps that end after the timestamp, from one read of PD. Does not block. */
+  /**
+   * Returns the cluster's gaps that end after the timestamp, from one read of PD. Does not block.
+   */
   CompletionStage<List<LogGap>> since(long timestamp);
 
   /**

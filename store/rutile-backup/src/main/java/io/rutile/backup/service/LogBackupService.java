@@ -111,7 +111,7 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
         log.flushNow(),
         error -> {
           FlushNowResponse.Builder response = FlushNowResponse.newBuilder();
-          // There is a result for each task.
+          // The response has one result per task.
           if (!error.equals(LogBackup.NO_TASK)) {
             response.addResults(
                 FlushResult.newBuilder()

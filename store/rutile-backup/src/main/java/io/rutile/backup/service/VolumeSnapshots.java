@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares a store for a volume snapshot. Its regions do not change for the length of the client's
- * lease, while the client waits for leaders to apply what was in flight. A broken stream leaves its
- * lease in force, so that the snapshot stays valid. Thread-safe.
+ * Prepares a store for a volume snapshot. The store's regions do not change while the client holds
+ * a lease, during which the client waits for leaders to apply in-flight commands. A broken stream
+ * does not end its lease, so that the snapshot stays valid. Thread-safe.
  */
 public final class VolumeSnapshots {
   private static final Duration LEASE_MAX = Duration.ofHours(6);
@@ -125,7 +125,7 @@ public final class VolumeSnapshots {
     }
 
     /**
-     * @param status null when the client is gone
+     * @param status the status to close the stream with, or null if the client has disconnected
      */
     private synchronized void end(@Nullable Status status) {
       if (over) {

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * never leave this class, not even as a cause. Thread-safe.
  */
 final class AzureConnection {
-  /** Has every feature used here. The SDK's default is too new for some regions and emulators. */
+  /**
+   * This version has every feature used here. The SDK's default is too new for some regions and
+   * emulators.
+   */
   private static final BlobServiceVersion VERSION = BlobServiceVersion.V2023_11_03;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -38,7 +41,7 @@ final class AzureConnection {
   private static final Pattern SIGNATURE = Pattern.compile("\\bsig=([^&]+)");
   private static final Pattern MESSAGE = Pattern.compile("<Message>([^<\\n]*)");
 
-  /** A request, whose HTTP calls the SDK repeats if they fail for a transient reason. */
+  /** A request. The SDK retries its HTTP calls after transient failures. */
   @FunctionalInterface
   interface Request<T> {
     T send(BlobContainerClient container) throws IOException;
@@ -138,7 +141,10 @@ final class AzureConnection {
     }
   }
 
-  /** The SDK wraps a failure in several layers, which differ between its code paths. */
+  /**
+   * Converts an SDK failure. It searches the cause chain, because the SDK's wrapping differs
+   * between code paths.
+   */
   private StorageException translate(String what, Exception failure) {
     IOException cause = Secrets.withoutMessage(failure);
     boolean network = false;
@@ -161,7 +167,10 @@ final class AzureConnection {
         : StorageException.failed(text, cause);
   }
 
-  /** Leaves out the details of the body, which repeat the signed parts of the request. */
+  /**
+   * Describes an error response without the details in its body, which repeat the signed parts of
+   * the request.
+   */
   private static String describe(BlobStorageException answer) {
     Matcher message = MESSAGE.matcher(String.valueOf(answer.getMessage()));
     return "status "

@@ -63,7 +63,7 @@ final class AzureContainer implements ObjectStorage {
     this.connection = new AzureConnection(azure, environment, http, retries);
   }
 
-  /** Null for the account's default. */
+  /** Parses an access tier. Returns null for the account's default. */
   private static @Nullable AccessTier tier(String name) {
     if (name.isEmpty()) {
       return null;
@@ -172,13 +172,15 @@ final class AzureContainer implements ObjectStorage {
         });
   }
 
-  /** The stream fails if the blob is replaced between two of its blocks. */
+  /** Opens a blob. The stream fails if the blob is replaced between the reads of two blocks. */
   private InputStream open(BlobContainerClient container, String name, BlobRange range) {
     return blob(container, name)
         .openInputStream(new BlobInputStreamOptions().setRange(range).setBlockSize(BLOCK_BYTES));
   }
 
-  /** Reading sends further requests, whose failures need the same translation as the first. */
+  /**
+   * Opens a stream that also translates the failures of the further requests that reading sends.
+   */
   private InputStream stream(String name, BlobRange range) {
     String what = "failed to get object " + name;
     return new FilterInputStream(connection.call(what, container -> open(container, name, range))) {

@@ -15,7 +15,7 @@ public final class FileCipher {
   private FileCipher() {}
 
   /**
-   * The key length of a method, in bytes; 0 for no encryption.
+   * Returns the key length of a method, in bytes; 0 for no encryption.
    *
    * @throws StorageException if the method is not supported
    */
@@ -31,10 +31,10 @@ public final class FileCipher {
   }
 
   /**
-   * The cipher of one file, used by one thread; empty when the backup is not encrypted. In this
-   * mode encrypting and decrypting are the same.
+   * Returns the cipher for one file, or empty if the backup is not encrypted. Use it on one thread.
+   * In counter mode, encryption and decryption are the same operation.
    *
-   * @throws StorageException when the key does not fit its type
+   * @throws StorageException if the key's length does not match its type
    */
   public static Optional<Cipher> of(CipherInfo info, byte[] iv) {
     int keyBytes = keyBytes(info.getCipherType());

@@ -209,7 +209,7 @@ final class GcsBucket implements ObjectStorage {
     String token = null;
     do {
       Objects page = page(prefix, token);
-      if (page.getItems() != null) { // even a page that is not the last may be empty
+      if (page.getItems() != null) { // Any page may be empty, not only the last.
         page.getItems().forEach(item -> names.add(item.getName().substring(folder.length())));
       }
       token = page.getNextPageToken();

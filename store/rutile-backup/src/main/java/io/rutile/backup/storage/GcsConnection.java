@@ -17,15 +17,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the JSON API of GCS, and repeats those that fail for a transient reason. The
- * library's exceptions may quote credentials, so they never leave this class, not even as a cause.
- * Thread-safe.
+ * Sends requests to the JSON API of GCS, and retries transient failures. The library's exceptions
+ * may quote credentials, so they never leave this class, not even as a cause. Thread-safe.
  */
 final class GcsConnection {
   private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
   private static final int READ_TIMEOUT_MILLIS = 60_000;
 
-  /** A repeatable request. */
+  /** A request that is safe to retry. */
   @FunctionalInterface
   interface Request<T extends @Nullable Object> {
     T send(Storage.Objects objects) throws IOException;

@@ -72,7 +72,7 @@ final class GcsCredentials {
     } catch (StorageException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
-      // Not chained: a parser's message quotes the text.
+      // Omit the cause, because a parser's message quotes the credentials.
       throw StorageException.refused(
           "invalid GCS credentials: expected the complete JSON of a service_account,"
               + " external_account, impersonated_service_account or authorized_user");
@@ -111,7 +111,7 @@ final class GcsCredentials {
   }
 
   /**
-   * The value of the Authorization header, or null for anonymous access.
+   * Returns the value of the Authorization header, or null for anonymous access.
    *
    * @param renew whether to replace a token that has not reached its expiry time
    */

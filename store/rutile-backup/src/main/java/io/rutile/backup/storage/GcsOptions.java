@@ -29,7 +29,7 @@ final class GcsOptions {
         .setCredentialsBlob(file.isEmpty() ? "" : read(file));
   }
 
-  /** The content of this machine's own credentials file; empty if it has none. */
+  /** Returns the content of this machine's own credentials file; empty if it has none. */
   static String machineCredentials(Map<String, String> environment) {
     return parse("", environment).getCredentialsBlob();
   }

@@ -3,7 +3,10 @@ package io.rutile.backup.storage;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The first bytes of another stream, which is closed with this one. Owned by one thread. */
+/**
+ * Limits another stream to its first bytes. Closing this stream closes the underlying one. Owned by
+ * one thread.
+ */
 class LimitedInputStream extends InputStream {
   private final InputStream in;
   private long remaining;

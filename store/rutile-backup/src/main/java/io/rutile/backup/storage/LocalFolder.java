@@ -209,7 +209,10 @@ public final class LocalFolder implements ObjectStorage {
     return with(name, object -> attributes(object) != null);
   }
 
-  /** Null if there is no such file. Unlike {@link Files#exists}, this does not hide I/O errors. */
+  /**
+   * Returns the file's attributes, or null if it does not exist. Unlike {@link Files#exists}, this
+   * does not hide I/O errors.
+   */
   private static @Nullable BasicFileAttributes attributes(Path file) throws IOException {
     try {
       return Files.readAttributes(file, BasicFileAttributes.class);
@@ -228,7 +231,10 @@ public final class LocalFolder implements ObjectStorage {
         .toList();
   }
 
-  /** Follows symbolic links, and skips files that vanish during the walk, as drafts do. */
+  /**
+   * Lists files recursively. Follows symbolic links, and skips files that vanish during the walk,
+   * such as temporary files.
+   */
   private List<String> namesBelow(Path path) throws IOException {
     BasicFileAttributes attributes = attributes(path);
     if (attributes == null) {

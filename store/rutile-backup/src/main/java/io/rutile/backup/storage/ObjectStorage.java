@@ -14,23 +14,25 @@ public interface ObjectStorage extends AutoCloseable {
 
   void write(String name, byte[] content);
 
-  /** The object from {@code offset} on. The caller closes the stream. */
+  /** Opens an object at {@code offset}. The caller closes the stream. */
   InputStream read(String name, long offset);
 
-  /** At most {@code length} bytes from {@code offset} on. The caller closes the stream. */
+  /**
+   * Opens a range of at most {@code length} bytes at {@code offset}. The caller closes the stream.
+   */
   default InputStream read(String name, long offset, long length) {
     return new LimitedInputStream(read(name, offset), length);
   }
 
-  /** A whole object, for small ones. */
+  /** Reads a whole object into memory. Intended for small objects. */
   byte[] read(String name);
 
-  /** The size of an object in bytes. */
+  /** Returns the size of an object in bytes. */
   long size(String name);
 
   boolean exists(String name);
 
-  /** The sorted names of all objects with this prefix. */
+  /** Returns the sorted names of all objects with this prefix. */
   List<String> list(String prefix);
 
   /** Removes an object, if it exists. */

@@ -6,7 +6,7 @@ import java.time.Duration;
 
 /**
  * The retry policy for requests to a cloud service. The backoff doubles, with jitter, while the
- * service responds that it is busy. Without a response it is capped at {@link #networkBackoff},
+ * service responds that it is busy. After a network error it is capped at {@link #networkBackoff},
  * where the library allows that.
  *
  * @param stallTimeout how long an upload may make no progress
@@ -17,7 +17,10 @@ public record Retries(
   public static final Retries DEFAULT =
       new Retries(10, Duration.ofMillis(200), Duration.ofSeconds(18), Duration.ofSeconds(60));
 
-  /** Short, so that a wrong endpoint is reported within seconds. */
+  /**
+   * Returns the backoff limit for network errors. It is short, so that a wrong endpoint is reported
+   * within seconds.
+   */
   Duration networkBackoff() {
     return firstBackoff.multipliedBy(4);
   }

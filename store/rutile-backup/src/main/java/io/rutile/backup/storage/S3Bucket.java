@@ -48,8 +48,8 @@ final class S3Bucket implements ObjectStorage {
   private volatile boolean probed;
 
   /**
-   * @param partBytes size of a part; raised for a file that would have too many
-   * @param connection closed with the bucket
+   * @param partBytes the multipart part size; increased if a file would have too many parts
+   * @param connection the connection, which {@link #close} closes
    */
   S3Bucket(S3 s3, long partBytes, S3Connection connection) {
     this.s3 = s3;
@@ -76,13 +76,16 @@ final class S3Bucket implements ObjectStorage {
     put(name, () -> new ByteArrayInputStream(content), content.length);
   }
 
-  /** The SDK reads a body again to sign it and for each retry, one stream at a time. */
+  /**
+   * Returns a re-readable slice of a file. The SDK reads a body again to sign it and for each
+   * retry, one stream at a time.
+   */
   private static ContentStreamProvider slice(FileChannel file, long offset, long length) {
     return () -> {
       try {
         return new LimitedInputStream(Channels.newInputStream(file.position(offset)), length) {
           @Override
-          public void close() {} // the file outlives its slices
+          public void close() {} // The caller closes the file.
         };
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -125,7 +128,7 @@ final class S3Bucket implements ObjectStorage {
             client.listObjectsV2(
                 list -> list.bucket(s3.getBucket()).prefix(folder + name).maxKeys(1));
           } catch (AwsServiceException e) {
-            if (e.statusCode() != HTTP_FORBIDDEN) { // a writer need not be allowed to list
+            if (e.statusCode() != HTTP_FORBIDDEN) { // A writer may lack the permission to list.
               throw e;
             }
           }
@@ -209,7 +212,7 @@ final class S3Bucket implements ObjectStorage {
     return CompletedPart.builder().partNumber(number).eTag(tag).build();
   }
 
-  /** The parts of an abandoned upload are billed until they are removed. */
+  /** Aborts a multipart upload, because its parts are billed until they are removed. */
   private void abort(String name, String upload, Exception reason) {
     try {
       connection.call(

@@ -42,7 +42,7 @@ final class S3Connection implements AutoCloseable {
   private final @Nullable URI endpoint;
   private final S3Credentials credentials;
 
-  /** The last one is current; an earlier one may still have requests in flight. */
+  /** The last client is the current one. Earlier ones may still have requests in flight. */
   private final List<S3Client> clients = new CopyOnWriteArrayList<>();
 
   S3Connection(S3 s3, Retries retries) {
@@ -111,7 +111,7 @@ final class S3Connection implements AutoCloseable {
   }
 
   /**
-   * Sends a repeatable request.
+   * Sends a request that is safe to retry.
    *
    * @param what the prefix of the error message
    */

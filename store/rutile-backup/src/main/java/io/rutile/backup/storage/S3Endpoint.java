@@ -13,7 +13,7 @@ final class S3Endpoint {
     Endpoints.validate(text(s3));
   }
 
-  /** Empty for Amazon S3, whose endpoint follows from the region. */
+  /** Returns the endpoint, or empty for Amazon S3, whose endpoint is derived from the region. */
   static Optional<URI> resolve(S3OrBuilder s3) {
     return Endpoints.resolve(text(s3));
   }

@@ -96,7 +96,10 @@ final class S3Options {
     }
   }
 
-  /** The bucket goes into the path, except on clouds that want it in the host name. */
+  /**
+   * Returns whether to use path-style addressing, which is the default except on clouds that use
+   * virtual-hosted style.
+   */
   private boolean usesPathStyle() {
     if (VIRTUAL_HOST_PROVIDERS.contains(text("provider"))
         || flag("use-accelerate-endpoint", false)) {
@@ -116,7 +119,7 @@ final class S3Options {
     return options.text(name);
   }
 
-  /** The spellings of Go's {@code strconv.ParseBool}. */
+  /** Parses a boolean option, accepting the spellings of Go's {@code strconv.ParseBool}. */
   private boolean flag(String name, boolean byDefault) {
     return switch (text(name).toLowerCase(Locale.ROOT)) {
       case "1", "t", "true" -> true;

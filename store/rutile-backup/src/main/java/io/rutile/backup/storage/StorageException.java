@@ -38,12 +38,12 @@ public final class StorageException extends RutileException {
     this.notFound = false;
   }
 
-  /** The human-readable description, without BR's format around it. */
+  /** Returns the human-readable description, without BR's format around it. */
   public String what() {
     return what;
   }
 
-  /** Whether the object, or the whole storage, does not exist. */
+  /** Returns whether the object, or the whole storage, does not exist. */
   public boolean isNotFound() {
     return notFound;
   }
@@ -68,7 +68,7 @@ public final class StorageException extends RutileException {
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
   }
 
-  /** A request that an object store answered with this HTTP status. */
+  /** Returns the exception for an HTTP error status from an object store. */
   static StorageException ofStatus(int status, String what, Throwable cause) {
     return switch (status) {
       case HTTP_NOT_FOUND -> notFound(what, cause);
@@ -77,7 +77,7 @@ public final class StorageException extends RutileException {
     };
   }
 
-  /** Whether a request that got this HTTP status is worth repeating. */
+  /** Returns whether a request that failed with this HTTP status should be retried. */
   static boolean isTransient(int status) {
     return status == HTTP_CLIENT_TIMEOUT
         || status == HTTP_TOO_MANY_REQUESTS

@@ -121,7 +121,10 @@ public final class StorageUrl {
     };
   }
 
-  /** A mistyped URL must not become a directory that has the credentials in its name. */
+  /**
+   * Parses a plain path. Text with credentials is rejected, so that a mistyped URL does not become
+   * a directory with credentials in its name.
+   */
   private static StorageBackend plainPath(String text) {
     if (CREDENTIALS.matcher(text).find()) {
       throw invalid("it has credentials but no scheme; expected SCHEME://BUCKET/PREFIX?OPTIONS");
@@ -142,7 +145,7 @@ public final class StorageUrl {
     }
   }
 
-  /** User info is dropped, as BR drops it. */
+  /** Returns the bucket name. User info is dropped, as in BR. */
   private static String bucket(String scheme, String authority) {
     String host = authority.substring(authority.lastIndexOf('@') + 1);
     if (host.isEmpty()) {
@@ -154,7 +157,7 @@ public final class StorageUrl {
     return host;
   }
 
-  /** The prefix with a trailing slash, or empty for the root. */
+  /** Returns the prefix with a trailing slash, or empty for the root. */
   static String folder(String prefix) {
     String trimmed = trimSlashes(prefix);
     return trimmed.isEmpty() ? "" : trimmed + "/";
@@ -169,7 +172,7 @@ public final class StorageUrl {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      // Not chained: its message quotes the text.
+      // Omit the cause, because its message quotes the text.
       throw invalid(where + " has a malformed escape; write % as %25");
     }
   }

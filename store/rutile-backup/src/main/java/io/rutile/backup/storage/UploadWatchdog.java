@@ -36,7 +36,10 @@ final class UploadWatchdog {
   }
 
   /**
-   * @throws SocketTimeoutException one to two timeouts after the last progress
+   * Runs the upload.
+   *
+   * @throws SocketTimeoutException if the upload stalls; thrown between one and two timeouts after
+   *     the last progress
    */
   <T> T run(Callable<T> upload) throws IOException {
     FutureTask<T> task = new FutureTask<>(upload);
@@ -45,7 +48,7 @@ final class UploadWatchdog {
       while (!sender.join(timeout)) {
         if (!progressed.getAndSet(false)) {
           sender.interrupt();
-          sender.join(); // a retry reads the same file
+          sender.join(); // Wait for the sender to stop, because a retry reads the same file.
           throw new SocketTimeoutException(
               "the upload made no progress for " + timeout.toSeconds() + " s");
         }

@@ -36,12 +36,15 @@ final class UrlOptions {
     return given.containsKey(name);
   }
 
-  /** Empty if the option is missing. */
+  /** Returns the option's value, or an empty string if it is missing. */
   String text(String name) {
     return given.getOrDefault(name, "");
   }
 
-  /** The option, or else a variable of the environment, or else the empty string. */
+  /**
+   * Returns the option's value, falling back to an environment variable and then to the empty
+   * string.
+   */
   String text(String name, Map<String, String> environment, String variable) {
     return text(name).isEmpty() ? environment.getOrDefault(variable, "") : text(name);
   }

@@ -25,7 +25,7 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkClientException;
 
-/** The failures that moto does not produce. */
+/** Tests the AWS KMS failures that the moto emulator does not produce. */
 @Tag("night")
 class AwsKmsTest {
   private static final MasterKeySettings.Aws KEYS =

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Mono;
 
 /**
- * Azure's libraries against a mock of Key Vault and of Microsoft Entra. They insist on HTTPS, so
- * the transport sends every request to the mock in plain HTTP.
+ * Tests Azure's libraries against mocks of Key Vault and Microsoft Entra. The libraries require
+ * HTTPS URLs, so the transport redirects every request to the mock over plain HTTP.
  */
 @Tag("night")
 class AzureKmsTest {

@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** PD's key-value store in memory. */
+/** An in-memory fake of PD's key-value store. */
 final class FakeBoard implements TaskBoard {
   final SortedMap<String, ByteString> pairs = new TreeMap<>();
   boolean down;

@@ -10,12 +10,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Objects in memory, with a hook before each change. */
+/** An in-memory object storage that runs a hook before each write or delete. */
 public final class FakeStorage implements ObjectStorage {
   final SortedMap<String, byte[]> objects = new TreeMap<>();
   Consumer<String> beforeChange = name -> {};
 
-  /** From now on, changes of objects under the prefix fail. */
+  /** Makes all further writes and deletes under the prefix fail. */
   void refuse(String prefix, String message) {
     beforeChange =
         name -> {
@@ -25,7 +25,7 @@ public final class FakeStorage implements ObjectStorage {
         };
   }
 
-  /** From now on, objects can be neither replaced nor deleted, as under a retention policy. */
+  /** Makes all further overwrites and deletes fail, as under a retention policy. */
   public void retain() {
     beforeChange =
         name -> {

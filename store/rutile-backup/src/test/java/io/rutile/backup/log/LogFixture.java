@@ -56,9 +56,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * One store's log backup, stepped manually on the test's thread. The clock refuses to sleep between
- * ticks, so each call of a job runs exactly one tick. The fixture acts as the store's clock, its
- * regions and the rest of its cluster.
+ * One store's log backup, stepped manually on the test's thread. The clock interrupts the sleep
+ * between ticks, so each call of a job runs exactly one tick. The fixture acts as the store's
+ * clock, its regions and the rest of its cluster.
  */
 final class LogFixture implements Clock, RaftKv, LogCluster {
   static final long STORE = 1;
@@ -92,7 +92,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   private long millis = 1_800_000_000_000L;
   private long lastTs;
 
-  /** A running task and one region, which has not been scanned yet. */
+  /** Creates a fixture with a running task and one region, which has not been scanned yet. */
   LogFixture() {
     this(APIVersion.V1);
   }
@@ -219,7 +219,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     return keys;
   }
 
-  /** The distinct sizes of the long values that the log has, committed or not. */
+  /** Returns the distinct sizes of the long values that the log has, committed or not. */
   SortedSet<Integer> loggedValueSizes() {
     SortedSet<Integer> sizes = new TreeSet<>();
     for (LogArchive.LogFile file : archive().window(startTs, Long.MAX_VALUE).values()) {
@@ -272,7 +272,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   }
 
   /**
-   * @param generation not 0 for a pipelined transaction
+   * @param generation nonzero for a pipelined transaction
    */
   long prewrite(String key, byte[] value, long generation) {
     return prewrite(key, value, generation, timestamp());

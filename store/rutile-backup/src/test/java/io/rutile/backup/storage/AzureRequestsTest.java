@@ -28,8 +28,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * What Azurite cannot show: Entra identities and encryption options. The SDK's HTTP client is
- * replaced, so nothing here opens a connection. Loading the SDK is too slow for the default suite.
+ * Tests what Azurite does not emulate: Entra identities and encryption options. The SDK's HTTP
+ * client is replaced, so nothing here opens a connection. Loading the SDK is too slow for the
+ * default suite.
  */
 @Tag("night")
 class AzureRequestsTest {

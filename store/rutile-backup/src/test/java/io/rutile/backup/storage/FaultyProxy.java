@@ -32,9 +32,9 @@ final class FaultyProxy implements AutoCloseable {
 
   sealed interface Fault {
     /**
-     * Answers in the server's place.
+     * Responds without contacting the server.
      *
-     * @param headers lines that each end with CRLF
+     * @param headers the header lines, each ending with CRLF
      */
     record Answer(int status, String headers, String body) implements Fault {}
 

@@ -54,12 +54,12 @@ final class GoogleTokenService implements AutoCloseable {
     exchange.close();
   }
 
-  /** From now on every request is rejected, and quoted in the answer. */
+  /** Rejects all further requests, and quotes each one in its response. */
   void refuse() {
     refusing = true;
   }
 
-  /** The form that each request carried. */
+  /** Returns the form body of each request. */
   List<String> requests() {
     return requests;
   }

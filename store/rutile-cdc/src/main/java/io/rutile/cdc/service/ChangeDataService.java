@@ -207,7 +207,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     }
   }
 
-  /** The requests of a call that was refused. */
+  /** Discards the requests of a rejected call. */
   private static final class Ignored implements StreamObserver<ChangeDataRequest> {
     @Override
     public void onNext(ChangeDataRequest request) {}

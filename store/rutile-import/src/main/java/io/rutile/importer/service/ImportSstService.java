@@ -90,7 +90,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     this.executor = executor;
   }
 
-  /** The complete service: with the streaming methods, and with TiKV's metrics. */
+  /** Returns the service definition, including the streaming methods and TiKV's metrics. */
   public ServerServiceDefinition bind(MetricRegistry metrics, Clock clock, StreamLimit streams) {
     MemoryQuota memory = importer.memory();
     ServerServiceDefinition service =
@@ -130,8 +130,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   /**
-   * Builds SST files from a stream whose first message has their metadata, and whose others have
-   * pairs.
+   * Builds SST files from a stream. The first message has their metadata, and the rest have
+   * key-value pairs.
    */
   private abstract static class Pairs<Q, B, R> implements ChunkStream.Sink<Q, R> {
     private @Nullable PairWriter<B> writer;
