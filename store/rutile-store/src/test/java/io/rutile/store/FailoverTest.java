@@ -402,6 +402,15 @@ class FailoverTest extends LivenessScenario {
   }
 
   @Test
+  void aStopDoesNotWaitForALeaderWithoutSupport() {
+    start(3, DEFAULTS);
+    isolate(cluster, 0);
+    cluster.runNanos(FAILOVER_NANOS);
+    CompletableFuture<Void> left = cluster.store(0).leaveLeadership().toCompletableFuture();
+    await(left::isDone, 2 * SECOND);
+  }
+
+  @Test
   void aBareMajorityOfFiveElectsALeaderSoonAfterALongStall() {
     start(5, DEFAULTS);
     cluster.crash(3);

@@ -102,7 +102,7 @@ public final class Leadership {
       case PeerCommand.DataProbed _ -> offers.onDataProbed();
       case PeerCommand.LocksReplicated locks -> transfer.transferWithLocks(locks.successorId());
       case PeerCommand.DrainLeader order -> {
-        if (!transfer.drain()) {
+        if (lease.isSuspended() || !transfer.drain()) {
           order.noSuccessor().run();
         }
       }
