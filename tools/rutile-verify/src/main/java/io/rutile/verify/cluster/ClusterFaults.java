@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * transfers, in addition to PD's own scheduling.
  */
 final class ClusterFaults {
-  private static final int REPLICAS = 3;
   private static final int MAX_REGIONS = 10;
 
   /** Longer than an election timeout, so that the other peers can elect a leader. */
@@ -49,12 +48,22 @@ final class ClusterFaults {
   private final SimPlacement placement;
   private final SplittableRandom random;
   private final UnaryOperator<byte[]> boundary;
+  private final ReplicaLayout layout;
   private final Set<Long> seenRegions = new HashSet<>();
 
   /**
    * @param boundary maps a user key to a split key
    */
   ClusterFaults(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> boundary) {
+    this(world, random, boundary, ReplicaLayout.DEFAULT);
+  }
+
+  ClusterFaults(
+      SimWorld world,
+      SplittableRandom random,
+      UnaryOperator<byte[]> boundary,
+      ReplicaLayout layout) {
+    this.layout = layout;
     this.boundary = boundary;
     this.world = world;
     this.cluster = world.cluster;
@@ -292,7 +301,7 @@ final class ClusterFaults {
     }
   }
 
-  /** Runs until every region has exactly three voters. Returns false on a timeout. */
+  /** Runs until every region has the replicas of the layout. Returns false on a timeout. */
   boolean runUntilReplicated(long untilNanos) {
     while (!isReplicated()) {
       if (world.now() >= untilNanos) {
@@ -339,10 +348,7 @@ final class ClusterFaults {
     byte[] end = new byte[0];
     List<RegionInfo> regions = placement.regions();
     for (RegionInfo region : regions) {
-      boolean settled =
-          region.pendingPeers().isEmpty()
-              && region.peers().size() == REPLICAS
-              && region.peers().stream().allMatch(peer -> peer.getRole() == PeerRole.Voter);
+      boolean settled = region.pendingPeers().isEmpty() && layout.matches(region.peers());
       if (!settled || Bytes.compare(region.startKey(), end) != 0) {
         return false;
       }
@@ -399,7 +405,7 @@ final class ClusterFaults {
     return placement.order(new AdminOperators.TransferLeader(at.id(), target.getStoreId()));
   }
 
-  /** Moves a replica in one joint change, or adds a fourth one, which PD must remove again. */
+  /** Moves a replica in one joint change, or adds an extra one, which PD must remove again. */
   private void move(RegionInfo region) {
     List<Long> free = freeStores(region);
     if (free.isEmpty()) {

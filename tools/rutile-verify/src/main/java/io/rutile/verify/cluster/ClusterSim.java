@@ -27,9 +27,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic simulation of a cluster with four stores, three replicas, and raw and
- * transactional clients. It injects faults for a few virtual minutes, lets the cluster recover, and
- * checks the result.
+ * A deterministic simulation of a cluster with, by default, four stores and three replicas, and
+ * with raw and transactional clients. It injects faults for a few virtual minutes, lets the cluster
+ * recover, and checks the result.
  *
  * <p>The stores are the production classes of rutile-store and rutile-txn, on crashable in-memory
  * engines, and PD is that of rutile-pd ({@link SimPlacement}). The network, disks and clocks are
@@ -52,7 +52,6 @@ public final class ClusterSim {
   private static final Duration PEER_DOWN = Duration.ofSeconds(10);
   private static final int STORE_DOWN_SECONDS = 20;
   private static final int MERGE_INTERVAL_SECONDS = 10;
-  private static final int STORES = 4;
   private static final int REGISTER_CLIENTS = 4;
   private static final int MOVERS = 3;
   private static final long SHORT_LOG_ENTRIES = 10;
@@ -80,6 +79,8 @@ public final class ClusterSim {
 
   private enum Faults {
     TROUBLE,
+    /** The same faults, on a drawn {@link ReplicaLayout}. */
+    LAYOUTS,
     ACCIDENTS,
     OVERLAPS
   }
@@ -98,10 +99,13 @@ public final class ClusterSim {
 
   private ClusterSim(long seed, Path directory, @Nullable ClusterSteps steps, Faults faults) {
     this.faults = faults;
-    int stores = faults == Faults.OVERLAPS ? 3 + Math.min(2, Math.floorMod(seed, 5)) : STORES;
+    ReplicaLayout layout =
+        faults == Faults.LAYOUTS ? ReplicaLayout.draw(seed) : ReplicaLayout.DEFAULT;
+    int stores =
+        faults == Faults.OVERLAPS ? 3 + Math.min(2, Math.floorMod(seed, 5)) : layout.stores();
     random = new SplittableRandom(seed);
     accidents =
-        faults == Faults.ACCIDENTS ? new SimAccidents(STORES, random.split(), probes) : null;
+        faults == Faults.ACCIDENTS ? new SimAccidents(stores, random.split(), probes) : null;
     garbage = new SimGarbage(random.split(), probes);
     double drift = random.nextBoolean() ? DRIFT_MAX : 0;
     long storesSeed = random.nextLong();
@@ -113,7 +117,7 @@ public final class ClusterSim {
       // Without this, frequent faults keep the liveness timeout at its maximum.
       config = config.with("raftstore.store-liveness-max-timeout", "0s");
     }
-    PdConfig placementConfig = placementConfig(random.nextBoolean());
+    PdConfig placementConfig = layout.configure(placementConfig(random.nextBoolean()));
     SimLayers layers =
         new SimLayers(
             stores,
@@ -128,11 +132,12 @@ public final class ClusterSim {
       steps.watch(cluster);
     }
     SimPlacement placement = layers.placement();
+    layout.apply(cluster, placement);
     world =
         new SimWorld(
             cluster, placement, layers.uppers(), random.split(), random.nextInt(3) * 0.01, probes);
     checker = new ClusterChecker(cluster, placement, garbage);
-    injector = new ClusterFaults(world, random.split(), UnaryOperator.identity());
+    injector = new ClusterFaults(world, random.split(), UnaryOperator.identity(), layout);
     registers = new RegisterClients(world);
     bank = new BankClients(world, garbage);
     world.onStep(checker::everyStep);
@@ -203,6 +208,14 @@ public final class ClusterSim {
         seed,
         directory ->
             new ClusterSim(seed, directory, null, Faults.ACCIDENTS).simulate(seed, faultSeconds));
+  }
+
+  /** Runs a seed with one to seven voters, and with learners and zones. */
+  public static Outcome runWithDrawnLayout(long seed, int faultSeconds) {
+    return inDirectory(
+        seed,
+        directory ->
+            new ClusterSim(seed, directory, null, Faults.LAYOUTS).simulate(seed, faultSeconds));
   }
 
   /** Runs three to five stores through {@link OverlappingFaults}. */

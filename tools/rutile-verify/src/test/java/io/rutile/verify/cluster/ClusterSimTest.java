@@ -53,6 +53,15 @@ class ClusterSimTest {
   }
 
   @Test
+  @Tag("night")
+  void invariantsHoldWithOneToSevenVoters() {
+    int seeds =
+        SeedRange.nightly(7, Duration.ofMinutes(5))
+            .forEach(seed -> ClusterSim.runWithDrawnLayout(seed, FAULT_SECONDS));
+    System.out.printf("RESULT ClusterSimLayouts seeds=%d violations=0%n", seeds);
+  }
+
+  @Test
   void aSeedRepeatsExactly() {
     ClusterSim.Outcome first = first(1);
     ClusterSim.Outcome second = ClusterSim.run(1, FAULT_SECONDS);
