@@ -39,13 +39,13 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
   }
 
   /**
-   * The task's global checkpoint, which paused tasks also have. Before the first checkpoint,
+   * The task's global checkpoint, which paused tasks also have. If it is missing or corrupt,
    * returns the task's start ts.
    */
   private long checkpoint(KeyValue task) {
     byte[] stored =
         meta.get(LogTaskKeys.ofInfoKey(task.getKey().toStringUtf8()).globalCheckpoint());
-    return stored == null ? startTs(task) : MetaKv.number(stored);
+    return stored == null || stored.length != Long.BYTES ? startTs(task) : MetaKv.number(stored);
   }
 
   /** The task's start ts, or 0 if the task is corrupt, which must not stop the recovery. */

@@ -43,4 +43,15 @@ class RecoveryGapsTest {
     assertThat(gaps(GapRecord.HISTORY)).containsExactly(gap(10, 10), gap(16, 20), gap(26, 30));
     assertThat(gaps(GapRecord.PENDING)).containsExactly(gap(16, 20), gap(26, 30));
   }
+
+  @Test
+  void corruptCheckpointDoesNotStopTheRecovery() {
+    meta.put(
+        "/tidb/br-stream/info/t",
+        StreamBackupTaskInfo.newBuilder().setStartTs(15).build().toByteArray());
+    meta.put("/tidb/br-stream/checkpoint/t/central_global", "?");
+    recordAt(30);
+
+    assertThat(gaps(GapRecord.PENDING)).containsExactly(gap(16, 30));
+  }
 }

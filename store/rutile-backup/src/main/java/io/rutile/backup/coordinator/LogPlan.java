@@ -36,7 +36,7 @@ record LogPlan(
       base.requireBaseOf(source.toString(), log.clusterId(), base.span());
       requireStart(source, log, base);
       long restoreTs = restoreTs(source, log, base);
-      requireNoGap(log, base, restoreTs);
+      requireNoGap(source, log, base, restoreTs);
       return new LogPlan(
           source,
           base.span(),
@@ -89,18 +89,21 @@ record LogPlan(
     return restoreTs;
   }
 
-  private static void requireNoGap(LogArchive log, Backup base, long restoreTs) {
-    for (LogGap gap : log.gaps(base.backupTs(), restoreTs)) {
-      if (Backup.touches(gap, base.span())) {
-        throw new BackupException(
-            Kind.LOG_GAP,
-            Texts.format(
-                "the log does not contain the data of %s; restore %s, or from a full backup taken after it",
-                gap.describe(),
-                gap.beginTs() > base.backupTs()
-                    ? "with --to " + (gap.beginTs() - 1) + " or earlier"
-                    : "without --log"));
-      }
+  private static void requireNoGap(
+      RestoreSpec.Log source, LogArchive log, Backup base, long restoreTs) {
+    KeyRange keys =
+        new KeyRange(
+            KeyFormat.TXN.encode(base.span().start()), KeyFormat.TXN.encode(base.span().end()));
+    if (log.firstGap(base.backupTs(), restoreTs, keys, source.cipher()).orElse(null)
+        instanceof LogGap gap) {
+      throw new BackupException(
+          Kind.LOG_GAP,
+          Texts.format(
+              "the log does not contain the data of %s; restore %s, or from a full backup taken after it",
+              gap.describe(),
+              gap.beginTs() > base.backupTs()
+                  ? "with --to " + (gap.beginTs() - 1) + " or earlier"
+                  : "without --log"));
     }
   }
 

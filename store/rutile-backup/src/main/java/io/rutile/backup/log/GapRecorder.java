@@ -8,6 +8,7 @@ import io.rutile.region.RegionErrors;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -104,10 +105,9 @@ public final class GapRecorder implements UnloggedWrites {
       long now = cluster.timestamp();
       GapRecord record = GapRecord.begun(now, kind, now, range);
       gaps.put(record, false);
-      List<LogTask> affected = affectedTasks(record);
-      if (!affected.isEmpty()) {
-        long checkpoint = kind.erasesHistory() ? checkpointAfterCatchUp(affected) : now;
-        record = record.forCheckpoint(checkpoint).renewedAt(cluster.timestamp());
+      OptionalLong checkpoint = logCheckpoint(record.gap(), kind.erasesHistory());
+      if (checkpoint.isPresent()) {
+        record = record.forCheckpoint(checkpoint.getAsLong()).renewedAt(cluster.timestamp());
         gaps.put(record, true);
       }
       onRecorded.accept(record.gap());
@@ -119,12 +119,35 @@ public final class GapRecorder implements UnloggedWrites {
     }
   }
 
-  private long checkpointAfterCatchUp(List<LogTask> affected) {
-    affected.stream().filter(task -> task.state() == LogTask.State.RUNNING).forEach(catchUp::run);
-    return affected.stream()
-        .mapToLong(task -> tasks.reload(task).orElse(task).resumeTs())
-        .min()
-        .orElseThrow();
+  /**
+   * Returns the lowest checkpoint of the tasks that the gap affects, if any. A corrupt task counts
+   * as one that has logged nothing, so that it blocks no write.
+   *
+   * @param advance whether to bring the checkpoints up to date first
+   */
+  private OptionalLong logCheckpoint(LogGap gap, boolean advance) {
+    if (gap.kind() == LogGap.Kind.DROPPED_TABLE) {
+      return OptionalLong.empty();
+    }
+    try {
+      return tasks.all().stream()
+          .filter(task -> task.overlaps(gap.range().start(), gap.range().end()))
+          .mapToLong(task -> (advance ? advanced(task) : task).resumeTs())
+          .min();
+    } catch (LogBackupException e) {
+      return OptionalLong.of(0);
+    }
+  }
+
+  private LogTask advanced(LogTask task) {
+    if (task.state() == LogTask.State.RUNNING) {
+      catchUp.run(task);
+    }
+    return tasks.reload(task).orElse(task);
+  }
+
+  private boolean affectsLog(GapRecord record) {
+    return logCheckpoint(record.gap(), false).isPresent();
   }
 
   private void renewUntilEnded(Begun begun) {
@@ -132,7 +155,7 @@ public final class GapRecorder implements UnloggedWrites {
     while (clock.awaitMonotonic(clock.monotonicNanos() + RENEWAL_INTERVAL.toNanos())
         && !begun.ended().get()) {
       try {
-        gaps.renew(record.renewedAt(cluster.timestamp()), !affectedTasks(record).isEmpty());
+        gaps.renew(record.renewedAt(cluster.timestamp()), affectsLog(record));
       } catch (RuntimeException e) {
         LOG.atWarn()
             .addKeyValue("kind", record.gap().kind())
@@ -154,7 +177,11 @@ public final class GapRecorder implements UnloggedWrites {
     begun.ended().set(true);
     onRecorded.accept(record.gap());
     if (!tryFinish(record)) {
-      retry(() -> tryFinish(record));
+      retry(() -> {
+        boolean recorded = tryFinish(record);
+        onRecorded.accept(record.gap()); // until now, PD may have admitted watches
+        return recorded;
+      });
     }
   }
 
@@ -186,17 +213,10 @@ public final class GapRecorder implements UnloggedWrites {
   }
 
   private void put(GapRecord finished) {
-    gaps.put(finished, !affectedTasks(finished).isEmpty());
+    gaps.put(finished, affectsLog(finished));
     if (writes.getAndIncrement() % WRITES_PER_COMPACTION == 0) {
       gaps.compact(cluster::timestamp);
     }
-  }
-
-  private List<LogTask> affectedTasks(GapRecord record) {
-    KeyRange range = record.gap().range();
-    return record.gap().kind() == LogGap.Kind.DROPPED_TABLE
-        ? List.of()
-        : tasks.all().stream().filter(task -> task.overlaps(range.start(), range.end())).toList();
   }
 
   @Override

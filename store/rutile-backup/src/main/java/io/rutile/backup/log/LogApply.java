@@ -37,7 +37,7 @@ public final class LogApply {
   private static final int IN_FLIGHT_MAX = 3;
 
   /** The txn source bit that keeps CDC from replicating these old records. */
-  private static final long BY_RESTORE = 1L << 16;
+  static final long BY_RESTORE = 1L << 16;
 
   private final RaftKv store;
   private final StorageOpener storages;

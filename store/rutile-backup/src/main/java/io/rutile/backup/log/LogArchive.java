@@ -2,6 +2,9 @@ package io.rutile.backup.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
 import io.rutile.engine.api.Cf;
@@ -12,14 +15,18 @@ import io.rutile.proto.backup.FileType;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteCodec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -135,6 +142,68 @@ public final class LogArchive {
         .filter(gap -> gap.endTs() > fromTs && gap.beginTs() <= toTs)
         .sorted(Comparator.comparingLong(LogGap::beginTs))
         .toList();
+  }
+
+  /**
+   * Returns the first gap in a range of encoded keys that a restore from {@code fromTs} to {@code
+   * toTs} would cross.
+   *
+   * <p>Imported versions are older than their gap, and the log has those of the regions that were
+   * scanned afterwards. So an import begins at the oldest such version, or a restore to just before
+   * its gap would return part of it.
+   *
+   * @param key the encryption key of the log, if the log is encrypted
+   */
+  public Optional<LogGap> firstGap(long fromTs, long toTs, KeyRange keys, CipherInfo key) {
+    List<LogGap> later = new ArrayList<>();
+    for (LogGap gap : gaps(fromTs, Long.MAX_VALUE)) {
+      if (gap.overlaps(keys.start(), keys.end())) {
+        later.add(gap);
+      }
+    }
+    Optional<LogGap> crossed = later.stream().findFirst().filter(gap -> gap.beginTs() <= toTs);
+    long untilTs = crossed.map(gap -> gap.beginTs() - 1).orElse(toTs);
+    return later.stream()
+        .filter(gap -> gap.kind() == LogGap.Kind.INGEST || gap.kind() == LogGap.Kind.LOG_RESTORE)
+        .findFirst()
+        .flatMap(gap -> widened(gap, fromTs, untilTs, keys, key))
+        .or(() -> crossed);
+  }
+
+  /** Extends an import's gap back to the oldest imported version in (fromTs, toTs], if any. */
+  private Optional<LogGap> widened(
+      LogGap gap, long fromTs, long toTs, KeyRange keys, CipherInfo key) {
+    FlushIndex index = new FlushIndex(storage, truncatedTs);
+    List<LogFile> flushedSince =
+        index.paths().stream()
+            .filter(path -> FlushName.mayOverlap(path, fromTs, toTs))
+            .filter(
+                path -> FlushName.parse(path).map(n -> n.flushTs() > gap.beginTs()).orElse(true))
+            .flatMap(path -> index.read(path).stream())
+            .filter(file -> file.info().getType() == FileType.Put)
+            .toList();
+    List<LogFile> commits = select(flushedSince, true, fromTs + 1, toTs);
+    requireObjects(commits);
+    LongAccumulator oldest = new LongAccumulator(Math::min, Long.MAX_VALUE);
+    Consumer<LogEvent> visitor =
+        event -> {
+          long commitTs = KeyCodec.timestamp(event.key());
+          if (commitTs > fromTs
+              && Bytes.inRange(event.key(), keys.start(), keys.end())
+              && isImported(WriteCodec.decode(event.value()), commitTs)) {
+            oldest.accumulate(commitTs);
+          }
+        };
+    commits.forEach(file -> read(file, key, visitor));
+    return oldest.get() > toTs
+        ? Optional.empty()
+        : Optional.of(new LogGap(gap.kind(), oldest.get(), gap.endTs(), gap.range()));
+  }
+
+  /** An import uses one timestamp for both start and commit, which no transaction does. */
+  private static boolean isImported(Write write, long commitTs) {
+    return write.type().changesValue()
+        && (write.startTs() == commitTs || (write.txnSource() & LogApply.BY_RESTORE) != 0);
   }
 
   /**

@@ -7,13 +7,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.storage.KeyCodec;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.region.Modify;
 import io.rutile.region.RegionErrorException;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +53,50 @@ class GapRecorderTest {
     assertThat(log.gaps(store.startTs, before)).isEmpty();
     assertThat(log.gaps(after, end)).isEmpty();
     assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
+  }
+
+  @Test
+  void ingestBeginsAtItsOldestVersionThatTheLogHas() {
+    store.round();
+    long importTs = store.timestamp();
+    store.put("a");
+    long before = store.timestamp();
+    byte[] key = KeyCodec.appendTimestamp(LogFixture.encode("b"), importTs);
+    byte[] record = new Write(WriteType.PUT, importTs, new byte[1]).encode();
+    recorder.runBlocking(
+        LogGap.Kind.INGEST,
+        ALL_KEYS,
+        () -> store.applyUnobserved(new Modify.Put(Cf.WRITE, key, record)));
+    assertThat(firstGapBegin(before, ALL_KEYS)).isEmpty();
+
+    store.reelect();
+    long end = store.round();
+
+    assertThat(firstGapBegin(end, ALL_KEYS)).contains(importTs);
+    assertThat(firstGapBegin(before, ALL_KEYS)).contains(importTs);
+    assertThat(firstGapBegin(importTs - 1, ALL_KEYS)).isEmpty();
+    assertThat(firstGapBegin(before, new KeyRange(new byte[0], LogFixture.encode("b")))).isEmpty();
+  }
+
+  private Optional<Long> firstGapBegin(long toTs, KeyRange keys) {
+    return store
+        .archive()
+        .firstGap(store.startTs, toTs, keys, CipherInfo.getDefaultInstance())
+        .map(LogGap::beginTs);
+  }
+
+  @Test
+  void corruptTaskDoesNotBlockADeletion() {
+    long before = store.round();
+    String key = store.task().keys().lastErrorPrefix() + LogFixture.STORE;
+    store.board.pairs.put(key, ByteString.copyFromUtf8("?"));
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    long after = store.timestamp();
+    store.board.pairs.remove(key);
+    long end = store.round();
+
+    assertThat(store.archive().gaps(before, after)).hasSize(1);
+    assertThat(store.archive().gaps(after, end)).isEmpty();
   }
 
   @Test
@@ -105,13 +156,15 @@ class GapRecorderTest {
   @Test
   void gapEndsOnceAnUnreachablePdIsBack() {
     List<Runnable> background = new ArrayList<>();
-    new GapRecorder(store.board, store, store, background::add, _ -> {})
+    new GapRecorder(store.board, store, store, background::add, announced::add)
         .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.board.down = true);
     store.board.down = false;
     assertThat(history(store.timestamp())).hasSize(1);
 
+    announced.clear();
     background.forEach(Runnable::run);
     assertThat(history(store.timestamp())).isEmpty();
+    assertThat(announced).hasSize(1);
   }
 
   private List<LogGap> history(long since) {

@@ -310,6 +310,12 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     log.onApplied(List.of(new AppliedBatch(region, 1, 1, false, modifies, List.of())));
   }
 
+  /** Writes to the first region without telling the log, as an ingest does. */
+  void applyUnobserved(Modify modify) {
+    RegionContext context = RegionContext.of(Context.newBuilder().setRegionId(1).build());
+    join(propose(context, WriteBatchData.of(List.of(modify))));
+  }
+
   private RaftKv raftKv(RegionContext context) {
     Region region = requireNonNull(regions.get(context.regionId()));
     return new SingleEngineKv(

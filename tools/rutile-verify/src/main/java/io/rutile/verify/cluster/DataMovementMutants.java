@@ -155,13 +155,13 @@ public final class DataMovementMutants {
     ClassDesc kind = gap.nested("Kind");
     return new Mutant(
         "a log restore does not know of unsafe recovery",
-        "io.rutile.backup.coordinator.LogPlan",
-        "requireNoGap",
+        LOG + "LogArchive",
+        "firstGap",
         insteadOfCall(
-            "Backup",
-            "touches",
+            "LogGap",
+            "overlaps",
             code ->
-                code.pop()
+                code.pop2()
                     .invokevirtual(gap, "kind", MethodTypeDesc.of(kind))
                     .getstatic(kind, "UNSAFE_RECOVERY", kind)
                     .ifThenElse(Opcode.IF_ACMPEQ, CodeBuilder::iconst_0, CodeBuilder::iconst_1)));
