@@ -35,7 +35,17 @@ public interface Store extends RaftKv, AutoCloseable {
    *     store was removed
    */
   static Store open(StoreOptions options) {
+    return open(options, true);
+  }
+
+  /**
+   * Like {@link #open(StoreOptions)}.
+   *
+   * @param reachable false if the caller will call {@link StoreHealth#setReachable} later
+   */
+  static Store open(StoreOptions options, boolean reachable) {
     StoreAssembly assembly = StoreAssembly.of(options);
+    assembly.health().setReachable(reachable);
     assembly.agents().start();
     return assembly.store();
   }

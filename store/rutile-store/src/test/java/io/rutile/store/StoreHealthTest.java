@@ -9,6 +9,8 @@ import io.rutile.engine.api.RaftLogBatch;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.region.Applied;
 import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.store.testing.SimLatency;
@@ -433,6 +435,24 @@ class StoreHealthTest {
     assertThat(stats(restarted).getIsBusy()).isFalse();
     transferLeaderTo(restarted);
     assertThat(cluster.runUntil(() -> leaderNow() == restarted, SECOND)).isTrue();
+  }
+
+  @Test
+  void aRestartedStoreWarmsUpOnlyOnceItIsReachable() {
+    start(3);
+    int restarted = follower(1);
+    cluster.stop(restarted);
+    cluster.start(restarted);
+    StoreHealth health = cluster.store(restarted).health();
+    health.setReachable(false);
+    cluster.runNanos(15 * SECOND);
+    assertThat(health.condition()).isEqualTo(Condition.RETURNING);
+
+    health.setReachable(true);
+    writeFor(8 * SECOND);
+    assertThat(health.condition()).isEqualTo(Condition.RETURNING);
+    writeFor(3 * SECOND);
+    assertThat(health.condition()).isEqualTo(Condition.FIT);
   }
 
   @Test

@@ -92,7 +92,7 @@ record StoreLayers(
             member.fatal(),
             data.imports(),
             () -> CorruptFiles.rebuildObstacle(config));
-    Store store = context.opened(Store.open(options));
+    Store store = context.opened(Store.open(options, /* reachable= */ false));
     context.live().onChange(changed -> store.configure(changed.raftstore()));
     return store;
   }

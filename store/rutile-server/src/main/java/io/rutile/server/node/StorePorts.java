@@ -192,6 +192,7 @@ final class StorePorts {
     serving = new Serving(layers, transactions, activity);
     services.services().forEach(server::addService);
     server.setServing(true);
+    store.health().setReachable(true);
     // The port is opened first but closed before the layers, so that it rejects new calls and
     // drains those in flight.
     context.onStop(() -> {

@@ -34,6 +34,7 @@ public final class StoreHealth {
 
   private final DiskActivity disk;
   private volatile Condition condition = Condition.FIT;
+  private volatile boolean reachable = true;
 
   public StoreHealth(DiskActivity disk) {
     this.disk = disk;
@@ -49,6 +50,15 @@ public final class StoreHealth {
 
   public void set(Condition changed) {
     condition = changed;
+  }
+
+  /** Whether the store's server accepts Raft messages. Until it does, the store cannot warm up. */
+  public boolean isReachable() {
+    return reachable;
+  }
+
+  public void setReachable(boolean reachable) {
+    this.reachable = reachable;
   }
 
   public DiskVerdict diskVerdict() {

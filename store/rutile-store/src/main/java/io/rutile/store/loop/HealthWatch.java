@@ -189,6 +189,9 @@ final class HealthWatch implements Agent {
       warmUp.restart();
       return disk != Condition.FIT ? disk : Condition.WITHOUT_PD;
     }
+    if (!store.health().isReachable()) {
+      warmUp.restart(); // It applies nothing, but is not idle.
+    }
     return previous == Condition.FIT || warmUp.isOver(store.config().heartbeat().warmUp())
         ? Condition.FIT
         : Condition.RETURNING;
