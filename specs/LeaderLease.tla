@@ -195,10 +195,18 @@ Lift(x) ==
   /\ ban' = [ban EXCEPT ![x] = 0]
   /\ UNCHANGED <<Roles, lease, support>>
 
-(* Promises are not stored. A restarted store keeps the full ban for epochs that it has forgotten. *)
+(* A crash loses the promises. The restarted store keeps the full ban for epochs that it has forgotten. *)
 Restart(x) ==
   /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0, ![x].forgotten = grant[x].epoch]
   /\ ban' = [ban EXCEPT ![x] = Ban]
+  /\ UNCHANGED <<Roles, lease, held, covered, promoted, stamp>>
+
+(* A clean stop records that the ban rests only on support. The next start keeps just that promise. *)
+Stop(x) ==
+  /\ Upholds("a clean stop shortens only a stamped ban") =>
+       ban[x] = 0 \/ stamp[x] > grant[x].forgotten
+  /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0, ![x].forgotten = grant[x].epoch]
+  /\ ban' = [ban EXCEPT ![x] = IF Upholds("a promise outlives a clean stop") THEN grant[x].left ELSE 0]
   /\ UNCHANGED <<Roles, lease, held, covered, promoted, stamp>>
 
 (* A voter without store liveness joins the region, or the last one leaves. *)
@@ -235,7 +243,7 @@ Liveness(m) ==
   \/ SwitchCover(m) \/ Promote(m) \/ Resign(m)
   \/ \E x \in Members \ {m} :
        \/ Renew(x) \/ Learn(m, x) \/ Release(m, x) \/ Withdraw(x) \/ Lift(x)
-       \/ Restart(x) \/ LateStamp(x) \/ Forget(m, x)
+       \/ Restart(x) \/ Stop(x) \/ LateStamp(x) \/ Forget(m, x)
 
 -------------------------------------------------------------------------------
 (* Timestamps *)

@@ -11,6 +11,7 @@ import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.PeerLoader;
 import io.rutile.store.loop.PeerRemoval;
+import io.rutile.store.loop.StopRecord;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.BlockingPdCalls;
 import io.rutile.store.peer.api.LogBacklog;
@@ -83,6 +84,7 @@ public record StoreAssembly(
     PeerLoader loader = new PeerLoader(storeId, options.engine(), options.raftLog(), directory);
     Remnants.reconcile(options.engine());
     PeerRemoval.finishInterrupted(options.engine(), storeId);
+    StopRecord lastStop = StopRecord.take(options.engine().files(), options.snapshotDir());
     new SnapshotRecovery(options).run();
     StoreAgents agents =
         new StoreAgents(
@@ -93,7 +95,7 @@ public record StoreAssembly(
             options.fatal(),
             options.rebuildObstacle());
     for (RegionLocalState state : loader.stored()) {
-      agents.load(state);
+      agents.load(state, lastStop);
     }
     agents.restoreQuarantine();
     agents.onReplication(

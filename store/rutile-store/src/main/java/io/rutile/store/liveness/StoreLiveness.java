@@ -87,6 +87,7 @@ public final class StoreLiveness implements Agent {
   private final Map<Long, Long> doubts = new ConcurrentHashMap<>();
   private @Nullable Host host;
   private volatile LivenessView view;
+  private volatile long longestPromiseNanos;
   private boolean unfit;
   private long forgottenAt;
 
@@ -117,6 +118,11 @@ public final class StoreLiveness implements Agent {
 
   public Duration timeout() {
     return self.timeout();
+  }
+
+  /** The longest support that this process has promised to any store. */
+  public Duration longestPromise() {
+    return Duration.ofNanos(Math.max(longestPromiseNanos, self.timeout().toNanos()));
   }
 
   public LivenessView view() {
@@ -212,6 +218,7 @@ public final class StoreLiveness implements Agent {
   private boolean handle(Input input) {
     switch (input) {
       case Input.Received(Heartbeat heartbeat) -> {
+        longestPromiseNanos = Math.max(longestPromiseNanos, heartbeat.getTimeoutNanos());
         Neighbor sender = neighbor(heartbeat.getFromStoreId());
         sender.onHeartbeat(heartbeat, view.isStandingDown());
         return !sender.standing().equals(view.of(heartbeat.getFromStoreId()));

@@ -17,7 +17,9 @@ import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.HashComparison;
 import io.rutile.store.heal.Healer;
 import io.rutile.store.heal.Scrubber;
+import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerStart;
 import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.RegionHandle;
@@ -27,8 +29,10 @@ import io.rutile.store.transport.ReplicationView;
 import io.rutile.store.transport.SiteTransport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -267,9 +271,13 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   /** Loads an existing peer. Only before {@link #start}. */
-  public void load(RegionLocalState state) {
+  public void load(RegionLocalState state, StopRecord lastStop) {
     int index = loopIndex(state.getRegion().getId());
-    storeLoops.get(index).load(starts.restarted(state, index));
+    PeerStart start = starts.restarted(state, index);
+    Peer peer = storeLoops.get(index).load(start);
+    if (lastStop.peerIds().contains(peer.peerId())) {
+      peer.shortenRestartEmbargo(start, lastStop.promise());
+    }
     if (state.getRegion().getPeersCount() > 1) {
       context.health().set(StoreHealth.Condition.RETURNING);
     }
@@ -364,5 +372,17 @@ public final class StoreAgents implements AutoCloseable {
     }
     pools.forEach(pool -> pool.stop(STOP_TIMEOUT));
     transport.close();
+    if (failure.get() == null) {
+      recordStop();
+    }
+  }
+
+  private void recordStop() {
+    Set<Long> peerIds = new HashSet<>();
+    storeLoops.forEach(loop -> peerIds.addAll(loop.peersOwingOnlySupport()));
+    if (!peerIds.isEmpty()) {
+      new StopRecord(context.liveness().longestPromise(), peerIds)
+          .write(context.engine().files(), context.snapshotRegistry().directory());
+    }
   }
 }

@@ -65,6 +65,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final ShutdownDrain shutdownDrain;
   private final PeerScheduler scheduler;
   private @Nullable Peer current;
+  private volatile List<Long> owingOnlySupport = List.of();
   private boolean crowded;
   private long iterationNanos;
 
@@ -100,12 +101,13 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   /** Loads an existing peer. Other threads may call this only before the first iteration. */
-  public void load(PeerStart start) {
+  Peer load(PeerStart start) {
     Peer peer = newPeer(start);
     peers.put(peer.regionId(), peer);
     if (peer.isOnlyVoter()) {
       peer.campaign();
     }
+    return peer;
   }
 
   private Peer newPeer(PeerStart start) {
@@ -534,9 +536,16 @@ public final class StoreLoop implements Agent, PeerHost {
     apply(new ApplyCommand.Remove(regionId, peer.peerId(), done));
   }
 
+  /** The loop's share of the {@link StopRecord}; empty until it has closed. Thread-safe. */
+  List<Long> peersOwingOnlySupport() {
+    return owingOnlySupport;
+  }
+
   @Override
   public void close() {
     peers.values().forEach(Peer::shutDown);
+    owingOnlySupport =
+        peers.values().stream().filter(Peer::owesOnlySupport).map(Peer::peerId).toList();
     StoreCommand command = mailbox.poll();
     while (command != null) {
       if (command instanceof PeerCommand forPeer) {

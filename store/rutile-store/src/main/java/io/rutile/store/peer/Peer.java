@@ -36,6 +36,7 @@ import io.rutile.store.peer.request.PeerRequests;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.settings.RaftstoreConfig;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -83,6 +84,17 @@ public final class Peer {
     requestTick();
     log.start(start);
     leadership.publishView();
+  }
+
+  /** Whether no lease relies on this peer once its store's promises of support have expired. */
+  public boolean owesOnlySupport() {
+    return leadership.failover().owesOnlySupport();
+  }
+
+  /** Called after {@link #start} if the peer {@link #owesOnlySupport} when its store stopped. */
+  public void shortenRestartEmbargo(PeerStart start, Duration promise) {
+    boolean ledLast = start.raftState().getHardState().getVote() == peerId();
+    leadership.failover().shortenRestartEmbargo(promise, ledLast);
   }
 
   public RegionImage image() {

@@ -177,14 +177,14 @@ final class LeaseFaults {
     }
     cluster.runFor(100 * MILLI);
     cutRaft(leader, restarting);
-    restarting.forEach(sim::crash);
+    restarting.forEach(random.nextBoolean() ? sim::stop : sim::crash);
     restarting.forEach(sim::start);
     runUpTo(LONG_NANOS / 2);
     restart(restarting, "1s");
   }
 
   private void restart(List<Integer> stores, String timeout) {
-    stores.forEach(sim::crash);
+    stores.forEach(random.nextBoolean() ? sim::stop : sim::crash);
     runUpTo(2 * SECOND);
     for (int store : stores) {
       sim.configure(store, cluster.config.with(LivenessCluster.TIMEOUT, timeout));

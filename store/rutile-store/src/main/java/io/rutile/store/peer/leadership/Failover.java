@@ -10,6 +10,7 @@ import io.rutile.store.liveness.LivenessView.State;
 import io.rutile.store.peer.log.PeerMessenger;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.RegionImage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Hashing;
@@ -79,6 +80,33 @@ public final class Failover {
     restartEmbargoNanos = early.restartEmbargoNanos;
     contestedUntilNanos = restartEmbargoNanos;
     waitUntilNanos = restartEmbargoNanos;
+  }
+
+  /**
+   * Whether no lease relies on this peer once its store's promises of support have expired: it
+   * would vote now, or as soon as that support was withdrawn.
+   */
+  public boolean owesOnlySupport() {
+    return !owesRestartEmbargo()
+        && (node.elections().embargoTicks() == 0
+            || (stamp.term() > lease.term() && stamp.isWatched(view())));
+  }
+
+  /**
+   * Shortens the restart embargo of a peer that {@linkplain #owesOnlySupport owed only support}
+   * when its store stopped.
+   *
+   * @param promise how long that support may be relied on
+   * @param ledLast whether the peer was the last leader or candidate that it knows of. Only that
+   *     one campaigns early, since the others most likely have a leader that has yet to reach them
+   */
+  public void shortenRestartEmbargo(Duration promise, boolean ledLast) {
+    long end = replica.store().clock().monotonicNanos() + promise.toNanos();
+    if (end - restartEmbargoNanos < 0) {
+      restartEmbargoNanos = end;
+      contestedUntilNanos = end;
+      waitUntilNanos = ledLast ? end : waitUntilNanos;
+    }
   }
 
   /** Registers the region's current members with store liveness. */
@@ -241,7 +269,8 @@ public final class Failover {
    * @param leaseEnded whether the lease of the last known leader has ended
    */
   private boolean releaseVote(boolean leaseEnded) {
-    boolean free = leaseEnded && !owesRestartEmbargo();
+    boolean onlyRestarted = stamp.term() == 0 && node.elections().embargoTicks() > 0;
+    boolean free = (leaseEnded || onlyRestarted) && !owesRestartEmbargo();
     if (free) {
       node.elections().forgetLeader();
       replica.wake();
