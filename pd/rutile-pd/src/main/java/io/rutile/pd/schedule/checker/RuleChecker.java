@@ -107,7 +107,8 @@ public final class RuleChecker {
       }
     }
     for (Peer peer : ruleFit.misfits()) {
-      Proposal proposal = fixRole(ruleFit.rule(), peer);
+      Proposal proposal =
+          isAbandonedLearner(peer) ? replace(ruleFit, peer, "down") : fixRole(ruleFit.rule(), peer);
       if (!proposal.isEmpty()) {
         return proposal;
       }
@@ -128,6 +129,18 @@ public final class RuleChecker {
       return false;
     }
     return region.isDown(peer.getId());
+  }
+
+  /**
+   * Whether the peer is a learner that has not caught up and whose store is silent, so that
+   * promoting it would add no replica.
+   */
+  private boolean isAbandonedLearner(Peer peer) {
+    StoreInfo store = planning.image().store(peer.getStoreId());
+    return RegionInfo.isLearner(peer)
+        && region.isDownOrPendingOn(peer.getStoreId())
+        && store != null
+        && store.isDisconnected(planning.image().nowNanos());
   }
 
   private boolean isOffline(Peer peer) {

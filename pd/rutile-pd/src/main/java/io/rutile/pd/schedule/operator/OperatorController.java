@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Runs operators, and keeps records of those that ended recently. Each region heartbeat advances
  * the region's operator. Without heartbeats, the current command is resent every few seconds.
  *
- * <p>An operator is canceled if its region changes in a way that its own steps do not explain.
+ * <p>An operator is canceled if its region changes in a way that its own steps do not explain, or
+ * if its current step waits for a store that is down or removed.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -32,6 +33,15 @@ public final class OperatorController {
   private static final int MAX_RECORDS = 10_000;
   private static final long RESEND_FAST_NANOS = 2_000_000_000L;
   private static final long RESEND_SLOW_NANOS = 5_000_000_000L;
+
+  /**
+   * How long a step runs before the state of its stores can cancel it. This is one store heartbeat
+   * interval, since a new PD leader considers a store disconnected until it has reported.
+   */
+  private static final long MIN_STEP_NANOS = 10_000_000_000L;
+
+  /** How long a disconnected store may take to restart before its new peer is given up. */
+  private static final long RESTART_NANOS = 20_000_000_000L;
 
   private final MemoryQuota splitKeys = new MemoryQuota(Share.REQUESTS.bytes() / 8);
   private final CommandSender sender;
@@ -292,11 +302,24 @@ public final class OperatorController {
         }
       }
     }
+    if (operator.stepNanos(image.nowNanos()) >= MIN_STEP_NANOS && waitsForLostStore(image, step)) {
+      return "cannot " + step + ": the store is down or removed";
+    }
     long confVerDelta = region.epoch().getConfVer() - operator.epoch().getConfVer();
     if (confVerDelta > operator.confVersionsChanged(region)) {
       return "stale operator: conf version moved by " + confVerDelta;
     }
     return null;
+  }
+
+  private static boolean waitsForLostStore(ClusterImage image, OperatorStep step) {
+    long graceNanos = step instanceof OperatorStep.MoveLeader ? 0 : RESTART_NANOS;
+    return step.waitsFor(id -> {
+      StoreInfo store = image.store(id);
+      return store == null
+          || store.isRemoved()
+          || store.isDisconnected(image.nowNanos() - graceNanos);
+    });
   }
 
   /**

@@ -15,6 +15,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.SplitRegion;
 import io.rutile.proto.pdpb.TransferLeader;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** One step of an operator, which the region's leader executes at PD's request. Immutable. */
@@ -42,6 +43,11 @@ public sealed interface OperatorStep {
 
   /** Whether the step moves data and so may take long. */
   default boolean isSlow() {
+    return false;
+  }
+
+  /** Whether the step depends on a store that {@code isLost} accepts. */
+  default boolean waitsFor(LongPredicate isLost) {
     return false;
   }
 
@@ -79,6 +85,11 @@ public sealed interface OperatorStep {
   record MoveLeader(long fromStore, long toStore, List<Long> fallbacks) implements OperatorStep {
     public MoveLeader(long fromStore, long toStore) {
       this(fromStore, toStore, List.of());
+    }
+
+    @Override
+    public boolean waitsFor(LongPredicate isLost) {
+      return isLost.test(toStore) && fallbacks.stream().allMatch(isLost::test);
     }
 
     @Override
@@ -123,6 +134,11 @@ public sealed interface OperatorStep {
 
   /** Adds a learner, and waits for it to catch up. */
   record AddLearner(long store, long peerId) implements OperatorStep {
+    @Override
+    public boolean waitsFor(LongPredicate isLost) {
+      return isLost.test(store);
+    }
+
     @Override
     public boolean isFinished(RegionInfo region) {
       Peer peer = region.peerOnStore(store);
@@ -171,6 +187,11 @@ public sealed interface OperatorStep {
 
   /** Promotes a learner to a voter. */
   record PromoteLearner(long store, long peerId) implements OperatorStep {
+    @Override
+    public boolean waitsFor(LongPredicate isLost) {
+      return isLost.test(store);
+    }
+
     @Override
     public boolean isFinished(RegionInfo region) {
       return isVoter(region, store, peerId);
@@ -244,6 +265,11 @@ public sealed interface OperatorStep {
 
   /** Enters a joint state, in which both the old and the new configuration need a quorum. */
   record EnterJoint(List<Peer> promoted, List<Peer> demoted) implements OperatorStep {
+    @Override
+    public boolean waitsFor(LongPredicate isLost) {
+      return promoted.stream().mapToLong(Peer::getStoreId).anyMatch(isLost);
+    }
+
     @Override
     public boolean isFinished(RegionInfo region) {
       return countChanged(region) == promoted.size() + demoted.size();
