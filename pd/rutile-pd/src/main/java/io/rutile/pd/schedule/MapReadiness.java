@@ -1,11 +1,13 @@
 package io.rutile.pd.schedule;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreRegions;
 import io.rutile.pd.schedule.schedulers.Scheduler;
+import io.rutile.proto.pdpb.StoreStats;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +20,10 @@ import java.util.concurrent.TimeUnit;
  * all regions as long as reports keep arriving, because a region that has not reported has no size
  * and no leader. If the stores have also restarted, their first reports have no sizes, and
  * size-based scheduling waits for the sizes in the same way.
+ *
+ * <p>Stores may start long after PD, and after each other. So the wait starts over at the first
+ * heartbeat of each store that holds regions. While the map is incomplete, a store that has not
+ * reported is awaited until it would be Down.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -35,8 +41,11 @@ final class MapReadiness {
   private static final double PROGRESS_RATIO = 0.01;
 
   private final long startNanos;
-  private boolean reported;
-  private long firstReportNanos;
+  private final Set<Long> reportedStores = new HashSet<>();
+
+  /** When the latest store that holds regions sent its first heartbeat. */
+  private long lastArrivalNanos;
+
   private boolean prepared;
   private boolean complete;
   private boolean sizesKnown;
@@ -48,13 +57,34 @@ final class MapReadiness {
 
   MapReadiness(long startNanos) {
     this.startNanos = startNanos;
+    this.lastArrivalNanos = startNanos;
   }
 
-  void onRegion(RegionInfo region, long nowNanos) {
-    if (!reported) {
-      reported = true;
-      firstReportNanos = nowNanos;
+  void onStore(ClusterImage image, StoreStats stats) {
+    if (!reportedStores.add(stats.getStoreId()) || stats.getRegionCount() == 0) {
+      return;
     }
+    boolean hadStoppedTracking = complete;
+    complete = false;
+    sizesKnown = false;
+    missingAtProgress = Long.MAX_VALUE;
+    lastArrivalNanos = image.nowNanos();
+    if (hadStoppedTracking) {
+      image
+          .regions()
+          .tree()
+          .forEach(
+              Bytes.EMPTY,
+              region -> {
+                if (region.isReported()) {
+                  onRegion(region);
+                }
+                return true;
+              });
+    }
+  }
+
+  void onRegion(RegionInfo region) {
     if (sizesKnown) {
       return;
     }
@@ -72,28 +102,33 @@ final class MapReadiness {
         prepared
             || now - startNanos > PREPARE_TIMEOUT_NANOS
             || hasReportedRatio(image, PREPARED_RATIO, startNanos);
-    // The stores may start long after PD.
-    if (prepared && reported && !sizesKnown) {
+    if (prepared && !sizesKnown) {
       // A region that has not reported counts twice, since it lacks both a report and a size.
       long missing = 2 * missing(image) + unmeasured.size();
-      if (now - firstReportNanos <= StoreInfo.DISCONNECT_NANOS) {
-        // Each store's first heartbeat may reveal more missing replicas.
-        missingAtProgress = Math.max(missingAtProgress, missing);
-      }
       if (missingAtProgress - missing > image.regions().size() * PROGRESS_RATIO) {
         missingAtProgress = missing;
         progressNanos = now;
       }
-      boolean stalled = now - progressNanos > REPORT_TIMEOUT_NANOS;
-      complete = complete || stalled || hasReportedRatio(image, 1, firstReportNanos);
+      boolean stalled = now - progressNanos > timeoutNanos(image);
+      complete = complete || stalled || hasReportedRatio(image, 1, lastArrivalNanos);
       // Balancing tolerates one unmeasured region, so a new cluster need not wait for the size of
       // its first region.
       if (stalled || (complete && unmeasured.size() <= 1)) {
         sizesKnown = true;
-        unmeasured = Set.of();
+        unmeasured = new HashSet<>();
       }
     }
     return prepared;
+  }
+
+  /** How long to wait without progress. */
+  private long timeoutNanos(ClusterImage image) {
+    boolean awaitsStore =
+        !complete
+            && missing(image) > image.regions().size() * PROGRESS_RATIO
+            && image.liveStores().stream().anyMatch(store -> !store.hasReported());
+    long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
+    return Math.max(REPORT_TIMEOUT_NANOS, awaitsStore ? maxDownNanos : 0);
   }
 
   boolean allows(Scheduler scheduler, ScheduleConfig config) {

@@ -253,7 +253,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   @Override
   public void onRegion(ClusterImage image, RegionInfo region) {
-    readiness.onRegion(region, image.nowNanos());
+    readiness.onRegion(region);
     hot.report(region, image.nowNanos());
     operators.dispatch(image, region);
   }
@@ -265,6 +265,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   @Override
   public void onStore(ClusterImage image, StoreStats stats) {
+    readiness.onStore(image, stats);
     hot.report(stats, image.regions()::region, image.nowNanos());
     StoreInfo store = image.store(stats.getStoreId());
     if (store != null && !store.corruptRegions().isEmpty() && !isHalted(image)) {

@@ -8,11 +8,13 @@ import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * PD does not schedule on the basis of regions that have not reported yet, or have not reported a
@@ -83,6 +85,49 @@ class PartialReportsTest {
 
     assertThat(sim.image().regions().size()).isEqualTo(REGIONS);
     assertThat(sim.orders).isZero();
+  }
+
+  /** The regions that stores 4 and 5 lead have no quorum until those stores start. */
+  @ParameterizedTest
+  @ValueSource(ints = {150, 600})
+  void balancingWaitsForStoresThatStartLate(int lateSeconds) {
+    PdSim sim = afterFailover();
+    sim.store(4).connectsAtSecond = lateSeconds;
+    sim.store(5).connectsAtSecond = lateSeconds + 30L;
+    // Once they have started, their regions take a minute to report.
+    sim.delivery =
+        report ->
+            Optional.of(report)
+                .filter(_ ->
+                    report.getLeader().getStoreId() < 4
+                        || sim.second() > lateSeconds + 30 + report.getRegion().getId() / 4);
+
+    sim.runSeconds(lateSeconds + 120);
+    assertThat(sim.orders).isZero();
+
+    sim.addStore(6);
+    sim.runSeconds(20);
+    assertThat(sim.store(6).regionCount).isPositive();
+  }
+
+  @Test
+  void balancingStartsOnceAnAbsentStoreIsDownAndPausesWhenItReturns() {
+    PdConfig config =
+        PdConfig.DEFAULT.with(Map.of("schedule", Map.of("max-store-down-time", "3m")));
+    PdSim sim = cluster(config, REGIONS, 1, 2, 3, 4, 5);
+    sim.failOver();
+    sim.scheduling.pause(CheckerKind.RULE, 3600);
+    sim.store(5).connectsAtSecond = 400;
+    sim.delivery = report -> Optional.of(report).filter(_ -> report.getLeader().getStoreId() != 5);
+    sim.runSeconds(340);
+    SchedulerRun balancer = Objects.requireNonNull(sim.scheduling.run("balance-region-scheduler"));
+    assertThat(balancer.diagnosedNanos()).isPositive();
+
+    sim.runSeconds(60);
+    long lastRoundNanos = balancer.diagnosedNanos();
+    sim.runSeconds(60);
+
+    assertThat(balancer.diagnosedNanos()).isEqualTo(lastRoundNanos);
   }
 
   @Test
