@@ -3,11 +3,14 @@ package io.rutile.pd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.AllocIDRequest;
 import io.rutile.proto.pdpb.GetOperatorRequest;
 import io.rutile.proto.pdpb.OperatorStatus;
 import io.rutile.proto.pdpb.PeerStats;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.ScatterRegionRequest;
 import io.rutile.proto.pdpb.ScatterRegionResponse;
@@ -16,6 +19,7 @@ import io.rutile.proto.pdpb.SplitAndScatterRegionsResponse;
 import io.rutile.proto.pdpb.SplitRegionsRequest;
 import io.rutile.proto.pdpb.SplitRegionsResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -80,6 +84,41 @@ class SplitAndScatterTest {
     assertThat(pd.stub().splitRegions(request))
         .as("keys that are boundaries already need no operator")
         .isEqualTo(answer.join());
+  }
+
+  @Test
+  void waitsForAMembershipChangeWithoutUsingRetries() throws Exception {
+    Region.Builder region = PdHarness.region(2, "", "", 1, 1, 2, 3).toBuilder();
+    region.getPeersBuilder(2).setRole(PeerRole.IncomingVoter);
+    region.getRegionEpochBuilder().setConfVer(2);
+    pd.report(PdHarness.healthy(region.build()).build());
+    Awaitility.await()
+        .until(() -> pd.get("/pd/api/v1/region/id/2").toString().contains("Incoming"));
+    CompletableFuture<SplitRegionsResponse> answer =
+        CompletableFuture.supplyAsync(() ->
+            pd.stub()
+                .splitRegions(
+                    SplitRegionsRequest.newBuilder()
+                        .setHeader(pd.header())
+                        .addAllSplitKeys(keys("m", "t"))
+                        .build()));
+    Awaitility.await().during(Duration.ofMillis(500)).until(() -> !answer.isDone());
+
+    region.getPeersBuilder(2).setRole(PeerRole.Voter);
+    region.getRegionEpochBuilder().setConfVer(3);
+    pd.report(PdHarness.healthy(region.build()).build());
+    Awaitility.await().until(() -> pd.orders.stream().anyMatch(SplitAndScatterTest::splits));
+    pd.report(
+        Stream.of(
+                PdHarness.region(2, "", "m", 3, 1, 2, 3),
+                PdHarness.region(5, "m", "t", 3, 1, 2, 3),
+                PdHarness.region(6, "t", "", 3, 1, 2, 3))
+            .map(part ->
+                part.toBuilder().mergeRegionEpoch(RegionEpoch.newBuilder().setConfVer(3).build()))
+            .map(part -> PdHarness.healthy(part.build()).build())
+            .toArray(RegionHeartbeatRequest[]::new));
+
+    assertThat(answer.get(20, TimeUnit.SECONDS).getFinishedPercentage()).isEqualTo(100);
   }
 
   @Test

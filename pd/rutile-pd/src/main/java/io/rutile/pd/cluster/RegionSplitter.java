@@ -18,11 +18,12 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Splits regions at given keys. It starts one operator for each region that contains any of them,
- * then polls the region map until the new regions appear. It blocks for up to a minute per attempt,
- * so call it on a virtual thread.
+ * then polls the region map until the new regions appear. It blocks for about a minute per attempt
+ * at most, so call it on a virtual thread.
  */
 public final class RegionSplitter {
   private static final long ATTEMPT_TIMEOUT_NANOS = 60_000_000_000L;
+  private static final long CONF_CHANGE_TIMEOUT_NANOS = 10_000_000_000L;
   private static final long POLL_NANOS = 100_000_000L;
 
   private final Clock clock;
@@ -53,7 +54,7 @@ public final class RegionSplitter {
     TreeSet<byte[]> pendingKeys = new TreeSet<>(splitKeys);
     int attempts = Attempts.forRetries(retries);
     for (int attempt = 0; attempt < attempts; attempt++) {
-      await(start(pendingKeys), pendingKeys);
+      attempt(pendingKeys);
       if (pendingKeys.isEmpty()) {
         break;
       }
@@ -64,6 +65,32 @@ public final class RegionSplitter {
     int percentage =
         splitKeys.isEmpty() ? 0 : (splitKeys.size() - pendingKeys.size()) * 100 / splitKeys.size();
     return new Outcome(percentage, regionIdsStartingAt(splitKeys));
+  }
+
+  /**
+   * Splits at the keys, and removes those that have become boundaries. A membership change refuses
+   * or cancels a split, but is brief and routine, so it does not use up the caller's retries.
+   */
+  private void attempt(TreeSet<byte[]> pendingKeys) {
+    long deadline = clock.monotonicNanos() + CONF_CHANGE_TIMEOUT_NANOS;
+    while (true) {
+      RegionTree before = regions();
+      await(start(pendingKeys), pendingKeys);
+      if (clock.monotonicNanos() - deadline >= 0
+          || pendingKeys.stream().noneMatch(key -> hasConfChange(before, key))) {
+        return;
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  /** Whether the key's region is changing its membership, or has done so since {@code before}. */
+  private boolean hasConfChange(RegionTree before, byte[] key) {
+    RegionInfo old = before.find(key);
+    RegionInfo current = regions().find(key);
+    return old != null
+        && current != null
+        && (current.inJointState() || current.epoch().getConfVer() != old.epoch().getConfVer());
   }
 
   private RegionTree regions() {
@@ -108,7 +135,7 @@ public final class RegionSplitter {
 
   /**
    * Waits until every split has finished or failed, and removes the finished keys from {@code
-   * open}.
+   * pendingKeys}.
    */
   private void await(Map<Long, TreeSet<byte[]>> started, TreeSet<byte[]> pendingKeys) {
     long deadline = clock.monotonicNanos() + ATTEMPT_TIMEOUT_NANOS;
