@@ -249,6 +249,9 @@ public final class SchedulerRoutes {
     long store = Body.number(body, "store_id");
     session.cluster().store(store);
     KeyRanges ranges = KeyRanges.of(rawKey(body, "start_key"), rawKey(body, "end_key"));
+    if (body.containsKey("batch") && settingsOf(session, name).containsKey("batch")) {
+      session.cluster().schedulers().configure(name, Map.of("batch", Body.number(body, "batch")));
+    }
     session.cluster().schedulers().add(name, store, ranges);
     return HttpResponse.json("The scheduler has been applied to the store.");
   }

@@ -60,6 +60,10 @@ class SchedulingRoutesTest {
             "evict-slow-store-scheduler",
             "evict-stopping-store-scheduler");
     pd.post(V1 + "/schedulers", "{\"name\":\"evict-leader-scheduler\",\"store_id\":1}");
+    String config = "/scheduler-config/evict-leader-scheduler/config";
+    pd.post(V1 + config, "{\"batch\":5}");
+    pd.post(V1 + config, "{\"store_id\":1,\"batch\":7}");
+    assertResponse("POST", config, "{\"store_id\":3,\"batch\":11}", 400, "from 1 to 10");
     pd.post(V1 + "/schedulers", "{\"name\":\"evict-leader-scheduler\",\"store_id\":2}");
     assertResponse("DELETE", "/schedulers/balance-region-scheduler", "", 200, "removed");
     assertResponse("DELETE", "/schedulers/evict-leader-scheduler-1", "", 200, "removed");
@@ -72,6 +76,8 @@ class SchedulingRoutesTest {
     JsonNode settings = pd.get(V1 + "/scheduler-config/evict-leader-scheduler/list");
     assertThat(settings.get("store-id-ranges").has("2")).isTrue();
     assertThat(settings.get("store-id-ranges").has("1")).isFalse();
+    assertThat(settings.get("store-id-ranges").has("3")).isFalse();
+    assertThat(settings.get("batch").asInt()).isEqualTo(7);
     pd.post(V1 + "/schedulers", "{\"name\":\"balance-region-scheduler\"}");
     assertThat(texts(V1 + "/schedulers")).contains("balance-region-scheduler");
   }

@@ -6,14 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.schedule.schedulers.BalanceRangeScheduler;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.ScatterRangeScheduler;
+import io.rutile.pd.schedule.schedulers.Scheduler;
 import io.rutile.pd.schedule.schedulers.SchedulerException;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.OperatorStatus;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -87,6 +91,69 @@ class RangedSchedulersTest {
     assertThat(peers(false)).containsOnlyKeys(1L, 2L, 3L);
     assertThat(leaders(false)).containsOnlyKeys(1L);
     assertThat(sim.pingPongs).isZero();
+  }
+
+  @Test
+  void aRangeJobWaitsForTheStoreLimit() {
+    start(4);
+    sim.limitNewPeers(4, 2);
+    runRangeJob("peer-scatter", 600);
+    assertThat(peers(true).get(4L)).isGreaterThanOrEqualTo(7);
+    assertThat(rangeJobs()).contains("finished");
+  }
+
+  @Test
+  void aRangeJobWaitsForABusyStore() {
+    start(3);
+    sim.busy.add(3L);
+    sim.runSeconds(10);
+    runRangeJob("leader-scatter", 60);
+    assertThat(rangeJobs()).contains("running");
+  }
+
+  @Test
+  void aRangeJobFinishesIfAStoreMayNeverLead() {
+    start(3);
+    sim.scheduling.install(
+        SchedulerFactory.create(
+            "evict-leader-scheduler", SchedulerFactory.withStore(Map.of(), 3, KeyRanges.ALL)));
+    runRangeJob("leader-scatter", 60);
+    assertThat(leaders(true)).isEqualTo(Map.of(1L, 5, 2L, 5));
+    assertThat(rangeJobs()).contains("finished");
+  }
+
+  /** Runs a job, and applies its state changes each second, as the scheduler table does. */
+  private void runRangeJob(String rule, int seconds) {
+    Map<String, Object> settings =
+        BalanceRangeScheduler.withJob(
+            Map.of(),
+            Map.of("rule", rule, "engine", "tikv", "alias", "t"),
+            range(),
+            Instant.ofEpochMilli(sim.clock.wallMillis()));
+    for (int second = 0; second < seconds; second++) {
+      if (settings != null) {
+        sim.scheduling.install(SchedulerFactory.create(BalanceRangeScheduler.NAME, settings));
+      }
+      sim.runSeconds(1);
+      settings = rangeScheduler().changedSettings(sim.clock.wallMillis());
+    }
+  }
+
+  private Scheduler rangeScheduler() {
+    return Objects.requireNonNull(sim.scheduling.run(BalanceRangeScheduler.NAME)).scheduler();
+  }
+
+  private String rangeJobs() {
+    return rangeScheduler().settings().toString();
+  }
+
+  @Test
+  void evictionUsesItsBatchSize() {
+    start(3);
+    Map<String, Object> settings =
+        SchedulerFactory.withStore(Map.of("batch", 10), 1, KeyRanges.ALL);
+    Scheduler evict = SchedulerFactory.create("evict-leader-scheduler", settings);
+    assertThat(evict.propose(sim.scheduling.planning(sim.image())).groups()).hasSizeBetween(4, 10);
   }
 
   @Test

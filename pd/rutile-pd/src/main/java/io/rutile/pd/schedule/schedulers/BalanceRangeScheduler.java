@@ -136,7 +136,11 @@ public final class BalanceRangeScheduler implements Scheduler {
           case RangeJob.LEARNERS -> spread.balancePeers(RegionInfo::isLearner);
           default -> spread.balancePeers(peer -> true);
         };
-    isBalanced = operator == null;
-    return operator == null ? Proposal.nothing("the range is balanced") : Proposal.of(operator);
+    if (operator != null) {
+      return Proposal.of(operator);
+    }
+    isBalanced = !spread.isDeferred();
+    return Proposal.nothing(
+        isBalanced ? "the range is balanced" : "waiting for a limit, a store or a region");
   }
 }

@@ -19,8 +19,7 @@ final class LeaderEviction {
   /** The setting for how many leaders leave a store per round. */
   static final String BATCH = "batch";
 
-  static final int DEFAULT_BATCH = 3;
-
+  private static final int DEFAULT_BATCH = 3;
   private static final int MAX_BATCH = 10;
 
   private LeaderEviction() {}

@@ -21,7 +21,7 @@ abstract sealed class NamedStoresScheduler implements Scheduler
   }
 
   @Override
-  public final Map<String, Object> settings() {
+  public Map<String, Object> settings() {
     return stores.toJson();
   }
 }

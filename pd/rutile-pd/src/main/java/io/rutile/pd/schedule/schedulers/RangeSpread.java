@@ -32,6 +32,7 @@ final class RangeSpread {
   private final String description;
   private final List<RegionInfo> regions;
   private final Predicate<StoreInfo> stores;
+  private boolean isDeferred;
 
   private RangeSpread(
       Planning planning,
@@ -64,6 +65,11 @@ final class RangeSpread {
     return regions.stream().anyMatch(region -> planning.operators().operator(region.id()) != null);
   }
 
+  /** Whether a search has skipped a move only because of a limit or a transient condition. */
+  boolean isDeferred() {
+    return isDeferred;
+  }
+
   private List<StoreInfo> sorted(Map<Long, Integer> counts) {
     List<StoreInfo> sorted = new ArrayList<>(planning.image().liveStores());
     sorted.removeIf(store -> !stores.test(store));
@@ -79,9 +85,7 @@ final class RangeSpread {
   @Nullable Operator balanceLeaders() {
     Map<Long, Integer> leaders = new HashMap<>();
     regions.forEach(region -> leaders.merge(region.leaderStoreId(), 1, Integer::sum));
-    return planning.operators().isAllowed(OperatorKind.LEADER, planning.schedule())
-        ? findMove(leaders, this::moveLeader)
-        : null;
+    return findMove(leaders, this::moveLeader);
   }
 
   /** Returns a move of a matching peer that improves the balance, or null. */
@@ -94,14 +98,15 @@ final class RangeSpread {
         }
       }
     }
-    return planning.operators().isAllowed(OperatorKind.REGION, planning.schedule())
-        ? findMove(peers, (source, target) -> movePeer(source, target, filter))
-        : null;
+    return findMove(peers, (source, target) -> movePeer(source, target, filter));
   }
 
   private @Nullable Operator findMove(
       Map<Long, Integer> counts, BiFunction<StoreInfo, StoreInfo, @Nullable Operator> move) {
     List<StoreInfo> fewestFirst = sorted(counts);
+    boolean hasUnsettledRegion =
+        regions.stream()
+            .anyMatch(region -> !region.pendingPeers().isEmpty() || region.inJointState());
     for (StoreInfo source : fewestFirst.reversed()) {
       for (StoreInfo target : fewestFirst) {
         if (of(counts, source) - of(counts, target) < 2) {
@@ -111,12 +116,18 @@ final class RangeSpread {
         if (operator != null) {
           return operator;
         }
+        isDeferred |= hasUnsettledRegion;
       }
     }
     return null;
   }
 
   private @Nullable Operator moveLeader(StoreInfo source, StoreInfo target) {
+    if (!planning.operators().isAllowed(OperatorKind.LEADER, planning.schedule())
+        || isBrieflyUnavailable(target)) {
+      isDeferred = true;
+      return null;
+    }
     if (StoreFilters.leaderSource(planning, source) != null
         || StoreFilters.leaderTarget(planning, target) != null) {
       return null;
@@ -132,6 +143,13 @@ final class RangeSpread {
     return null;
   }
 
+  private boolean isBrieflyUnavailable(StoreInfo store) {
+    long now = planning.image().nowNanos();
+    return store.isUp()
+        && store.silentNanos(now) <= planning.schedule().maxStoreDownTime().duration().toNanos()
+        && (store.isDisconnected(now) || store.stats().getIsBusy());
+  }
+
   private boolean canLead(RegionInfo region, long store) {
     Peer peer = region.peerOnStore(store);
     return peer != null
@@ -141,8 +159,13 @@ final class RangeSpread {
   }
 
   private @Nullable Operator movePeer(StoreInfo source, StoreInfo target, Predicate<Peer> filter) {
-    if (StoreFilters.peerSource(planning, source) != null
+    if (!source.isUp() || StoreFilters.permanentPeerTarget(planning, target) != null) {
+      return null;
+    }
+    if (!planning.operators().isAllowed(OperatorKind.REGION, planning.schedule())
+        || StoreFilters.peerSource(planning, source) != null
         || StoreFilters.peerTarget(planning, target) != null) {
+      isDeferred = true;
       return null;
     }
     for (RegionInfo region : regions) {

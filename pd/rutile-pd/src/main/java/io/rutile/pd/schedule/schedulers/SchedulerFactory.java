@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.schedulers;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -63,11 +64,17 @@ public final class SchedulerFactory {
   /** Returns the settings of a per-store scheduler with a store added. */
   public static Map<String, Object> withStore(
       Map<String, ?> settings, long store, KeyRanges ranges) {
-    return StoreRanges.parse(settings).with(store, ranges).toJson();
+    return withStores(settings, StoreRanges.parse(settings).with(store, ranges));
   }
 
   public static Map<String, Object> withoutStore(Map<String, ?> settings, long store) {
-    return StoreRanges.parse(settings).without(store).toJson();
+    return withStores(settings, StoreRanges.parse(settings).without(store));
+  }
+
+  private static Map<String, Object> withStores(Map<String, ?> settings, StoreRanges stores) {
+    Map<String, Object> changed = new LinkedHashMap<>(settings);
+    changed.putAll(stores.toJson());
+    return changed;
   }
 
   /** The scheduler that would undo this one's work, or null. */
