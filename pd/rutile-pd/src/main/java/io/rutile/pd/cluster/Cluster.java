@@ -520,7 +520,7 @@ public final class Cluster implements AutoCloseable {
     schedulers.persistState(clock.wallMillis());
     storeProgress.update(image(), scheduling.rebalancedMib());
     labeler.expire();
-    minResolvedTs.persist(image());
+    minResolvedTs.persist(image(), clock.monotonicNanos());
     recovery.tick();
     hotRecorder.tick();
     heat.tick();

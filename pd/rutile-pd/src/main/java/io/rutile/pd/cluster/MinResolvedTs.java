@@ -3,10 +3,12 @@ package io.rutile.pd.cluster;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's minimum resolved ts, below which all locks are resolved. It never decreases. Each
@@ -22,6 +24,9 @@ public final class MinResolvedTs {
   private final Map<Long, Long> byStore = new ConcurrentHashMap<>();
   private volatile long clusterMinimum;
   private volatile boolean mapComplete;
+
+  /** The monotonic time of the last update. Owned by the thread that calls {@link #persist}. */
+  private @Nullable Long updatedNanos;
 
   MinResolvedTs(MetaKv meta, String path) {
     this.meta = meta.exempt();
@@ -72,8 +77,14 @@ public final class MinResolvedTs {
     return clusterMinimum;
   }
 
-  /** Persists the minimum if it has advanced. */
-  void persist(ClusterImage image) {
+  /** Updates and persists the minimum once per interval, or never if the interval is 0. */
+  void persist(ClusterImage image, long nowNanos) {
+    Duration interval = image.config().pdServer().minResolvedTsPersistenceInterval().duration();
+    if (interval.isZero()
+        || (updatedNanos != null && nowNanos - updatedNanos < interval.toNanos())) {
+      return;
+    }
+    updatedNanos = nowNanos;
     long lowest = Long.MAX_VALUE;
     for (StoreInfo store : image.liveStores()) {
       if (affectsMinimum(store, image)) {

@@ -17,6 +17,7 @@ public record ServiceConfig(
             oneOf = {"table", "raw", "txn"})
         String keyType,
     @Setting(
-            about = "Interval at which the cluster's minimum resolved ts is persisted.",
+            about =
+                "Interval at which the cluster's minimum resolved ts is updated and persisted, at most once a second. 0 stops the updates.",
             byDefault = "1s")
         ReadableDuration minResolvedTsPersistenceInterval) {}

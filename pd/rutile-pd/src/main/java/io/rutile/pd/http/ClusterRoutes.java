@@ -162,7 +162,7 @@ public final class ClusterRoutes {
     ReadableDuration interval =
         session.config().current().pdServer().minResolvedTsPersistenceInterval();
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("is_real_time", true);
+    json.put("is_real_time", !interval.duration().isZero());
     json.put("min_resolved_ts", unsigned(ts));
     json.put("persist_interval", GoDuration.text(interval.duration()));
     return json;

@@ -201,16 +201,19 @@ class ClusterTakeoverTest {
     }
     reportRegion(PdHarness.region(2, "", "m", 1, 1));
     cluster.minResolvedTs().report(1, 500);
+    clock.advanceMillis(1000);
     cluster.runMaintenance();
     assertThat(cluster.minResolvedTs().clusterMinimum()).isZero();
 
     for (long id = 2; id <= 4; id++) {
       cluster.minResolvedTs().report(id, 300 + id);
     }
+    clock.advanceMillis(1000);
     cluster.runMaintenance();
     assertThat(cluster.minResolvedTs().clusterMinimum()).isEqualTo(302);
 
     reportRegion(PdHarness.region(5, "m", "", 1, 1));
+    clock.advanceMillis(1000);
     cluster.runMaintenance();
     assertThat(cluster.minResolvedTs().clusterMinimum()).as("only store 1 leads").isEqualTo(500);
     assertThat(cluster.minResolvedTs().ofStores(List.of(1L, 2L), cluster.image()))
