@@ -1,6 +1,7 @@
 package io.rutile.pd.retention;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
@@ -88,6 +89,7 @@ public final class RetentionWorker implements AutoCloseable {
       if (closed.getCount() > 0) {
         LOG.atWarn()
             .addKeyValue("error", e.getMessage())
+            .setCause(e instanceof RutileException ? null : e)
             .log("failed to advance the GC safe point, will retry");
       }
     }
