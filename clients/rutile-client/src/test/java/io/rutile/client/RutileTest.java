@@ -143,6 +143,13 @@ class RutileTest {
   }
 
   @Test
+  void anAtomicPutThatAStartingStoreRefusesIsRetried() {
+    once(breakStream(Status.UNAVAILABLE.withDescription("the server is not ready yet")));
+    db.raw().atomic().put(KEY, KEY);
+    assertThat(cluster.received).hasSize(2);
+  }
+
+  @Test
   void storeNotMatchOpensNewConnections() {
     Response.Builder wrong = Response.newBuilder();
     wrong.getRawPutBuilder().getRegionErrorBuilder().getStoreNotMatchBuilder();

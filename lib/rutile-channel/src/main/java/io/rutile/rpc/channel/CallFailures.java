@@ -5,10 +5,25 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.util.Objects;
 
 /** Describes a failed gRPC call in one line. */
 public final class CallFailures {
+  /**
+   * The status with which a starting server refuses a call before it reads any request. Clients
+   * match on its text.
+   */
+  public static final Status NOT_READY =
+      Status.UNAVAILABLE.withDescription("the server is not ready yet");
+
   private CallFailures() {}
+
+  /** Whether the server that was reached refused the whole call, which therefore had no effect. */
+  public static boolean wasRefused(Status status) {
+    return status.getCause() instanceof WrongServerException
+        || (status.getCode() == NOT_READY.getCode()
+            && Objects.equals(status.getDescription(), NOT_READY.getDescription()));
+  }
 
   /**
    * Whether the failure suggests a stale or unreachable address, as opposed to an error from the

@@ -6,8 +6,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.Status;
 import io.grpc.util.MutableHandlerRegistry;
+import io.rutile.rpc.channel.CallFailures;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * UNIMPLEMENTED, which they do not. Thread-safe.
  */
 final class LateServices extends HandlerRegistry {
-  private static final Status NOT_READY =
-      Status.UNAVAILABLE.withDescription("the server is not ready yet");
 
   private final MutableHandlerRegistry services = new MutableHandlerRegistry();
   private volatile boolean serving;
@@ -57,7 +55,7 @@ final class LateServices extends HandlerRegistry {
     return ServerMethodDefinition.create(
         method,
         (call, headers) -> {
-          call.close(NOT_READY, new Metadata());
+          call.close(CallFailures.NOT_READY, new Metadata());
           return new ServerCall.Listener<>() {};
         });
   }

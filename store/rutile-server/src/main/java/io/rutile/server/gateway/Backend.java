@@ -19,7 +19,6 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
-import io.rutile.rpc.channel.WrongServerException;
 import io.rutile.rpc.server.CallProxy;
 import io.rutile.rpc.server.UnsentResponses;
 import java.io.IOException;
@@ -81,7 +80,7 @@ final class Backend {
     Throwable cause = status.getCause();
     return cause instanceof ConnectException
         || cause instanceof UnknownHostException
-        || cause instanceof WrongServerException;
+        || CallFailures.wasRefused(status);
   }
 
   /** Forwards a call to this server. Must run in the caller's gRPC context. */

@@ -14,7 +14,6 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ServerTarget;
-import io.rutile.rpc.channel.WrongServerException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -156,7 +155,7 @@ final class Attempt<Q extends MessageLite, A> {
         CallFailures.isUnreachable(failure)
             ? router.cluster().unreachableHint(address, STORE_HINT)
             : "";
-    return sent && !WrongServerException.isCauseOf(failure)
+    return sent && !CallFailures.wasRefused(status)
         ? onUnanswered(reason, failure)
         : Futures.retryAfter(backoff.pauseForLeader(reason + hint, failure));
   }
