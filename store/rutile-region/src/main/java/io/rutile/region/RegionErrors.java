@@ -159,13 +159,25 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException maxTimestampNotSynced() {
+    return maxTimestampNotSynced(
+        "Prewrite for async commit fails due to potentially stale max timestamp");
+  }
+
+  private static RegionErrorException maxTimestampNotSynced(String text) {
     return new RegionErrorException(
         ErrorCodes.STORAGE_MAX_TIMESTAMP_NOT_SYNCED,
         ErrorCategory.RETRY_LATER,
         Error.newBuilder()
             .setMaxTimestampNotSynced(MaxTimestampNotSynced.getDefaultInstance())
-            .setMessage("Prewrite for async commit fails due to potentially stale max timestamp")
+            .setMessage(text)
             .build());
+  }
+
+  /**
+   * Refuses an API V2 raw write, with the error that clients retry until a store has heard from PD.
+   */
+  public static RegionErrorException noTimestampFromPd() {
+    return maxTimestampNotSynced("the store cannot get a timestamp from PD");
   }
 
   public static RegionErrorException readIndexNotReady(long regionId, String reason) {

@@ -1,9 +1,12 @@
 package io.rutile.txn.raw;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Timers;
 import io.rutile.base.error.Async;
+import io.rutile.region.RegionErrors;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * or is flushed, and writers wait only for that fetch. The batch size doubles when a batch runs
  * out, and halves when one expires first.
  *
+ * <p>If PD gives no timestamps for a second, writes fail with a retryable region error until it
+ * does. A write that kept waiting would outlast its client, which would have to report it as
+ * undetermined, and would still be applied later.
+ *
  * <p>Thread-safe, with one monitor; stages complete outside it. Invariant: timestamps increase in
  * the order in which they were requested.
  */
@@ -25,8 +32,11 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   /** How long a batch may be used after it was fetched. */
   private static final Duration MAX_AGE = Duration.ofSeconds(3);
 
+  private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
   private final IntFunction<CompletionStage<Long>> oracle;
   private final Clock clock;
+  private final Timers timers;
   private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>();
   private int batch = MIN_BATCH;
   private long nextTs;
@@ -35,11 +45,16 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   private long epoch;
   private boolean fetching;
 
+  /** Whether a fetch has exceeded {@link #MAX_WAIT}, and none has succeeded since. */
+  private boolean stalled;
+
   /**
    * @param oracle requests the given number of consecutive timestamps from the TSO, and returns the
    *     last
    */
-  public BatchedCausalTimestamps(IntFunction<CompletionStage<Long>> oracle, Clock clock) {
+  public BatchedCausalTimestamps(
+      IntFunction<CompletionStage<Long>> oracle, Clock clock, Timers timers) {
+    this.timers = timers;
     this.oracle = oracle;
     this.clock = clock;
   }
@@ -51,7 +66,11 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
       if (waiting.isEmpty() && left > 0 && !expired()) {
         return CompletableFuture.completedFuture(take());
       }
-      waiting.add(reply);
+      if (stalled) {
+        reply.completeExceptionally(RegionErrors.noTimestampFromPd());
+      } else {
+        waiting.add(reply);
+      }
       if (fetching) {
         return reply;
       }
@@ -92,8 +111,27 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
       count = Math.max(batch, waiting.size());
       requestEpoch = epoch;
     }
+    CompletableFuture<Long> request = oracle.apply(count).toCompletableFuture();
+    Timers.Timeout timeout = timers.after(MAX_WAIT.toNanos(), () -> onStalled(request));
     Async.whenComplete(
-        oracle.apply(count), (last, failure) -> fetched(last, failure, count, requestEpoch));
+        request,
+        (last, failure) -> {
+          timeout.cancel();
+          fetched(last, failure, count, requestEpoch);
+        });
+  }
+
+  private void onStalled(CompletableFuture<Long> request) {
+    List<CompletableFuture<Long>> refused;
+    synchronized (this) {
+      if (request.isDone()) {
+        return;
+      }
+      stalled = true;
+      refused = List.copyOf(waiting);
+      waiting.clear();
+    }
+    refused.forEach(reply -> reply.completeExceptionally(RegionErrors.noTimestampFromPd()));
   }
 
   private void fetched(
@@ -102,6 +140,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
     Queue<Long> stamps = new ArrayDeque<>();
     boolean again;
     synchronized (this) {
+      stalled &= last == null;
       again = last != null && requestEpoch != epoch;
       if (last != null && !again) {
         nextTs = last - count + 1;

@@ -177,7 +177,8 @@ public final class TxnStorage implements AutoCloseable {
             apiVersion,
             settings.writes().maxKeySize(),
             options.clock(),
-            new BatchedCausalTimestamps(options.oracle()::allocate, options.clock()));
+            new BatchedCausalTimestamps(
+                options.oracle()::allocate, options.clock(), options.timers()));
     raw = new RawKvFacade(options.raftKv(), executors, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     gcPool = options.pools().create("gc-task", 1, 1);

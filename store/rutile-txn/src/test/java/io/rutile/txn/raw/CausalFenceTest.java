@@ -2,17 +2,18 @@ package io.rutile.txn.raw;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.ManualTimers;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class CausalFenceTest {
+  private final ManualTimers timers = new ManualTimers(0);
   private final AtomicLong oracle = new AtomicLong();
   private final CausalFence fence =
       new CausalFence(
           new BatchedCausalTimestamps(
-              count -> CompletableFuture.completedFuture(oracle.addAndGet(count)), Clock.system()));
+              count -> CompletableFuture.completedFuture(oracle.addAndGet(count)), timers, timers));
 
   private long stamp(long term, long rangeVersion) {
     return fence.next(1, term, rangeVersion).toCompletableFuture().join();

@@ -10,7 +10,7 @@ public final class RequestException extends RutileException {
   /** The prefix of a store's error text when it denies a command. */
   private static final String PERMISSION_DENIED_PREFIX = "PERMISSION_DENIED";
 
-  /** The prefix of the error when a PD outage leaves an API V2 raw write without a timestamp. */
+  /** How stores of 0.5.0 or earlier refuse an API V2 raw write during a PD outage. */
   private static final String PD_DOWN_PREFIX = "no leader among PD members";
 
   /** What the caller can conclude. */
