@@ -47,6 +47,9 @@ public @interface Setting {
    */
   boolean formerlyIgnored() default false;
 
+  /** Whether the setting is kept only for compatibility. A file that sets it gets a warning. */
+  boolean obsolete() default false;
+
   /** The allowed values; for a list, those of its elements. */
   String[] oneOf() default {};
 

@@ -106,6 +106,9 @@ final class TomlReader {
       addProblem(position, assignment(name, toml) + ": expected " + item.allowed());
     } else {
       target.put(item.key(), value);
+      if (item.declared().obsolete()) {
+        ignored.add(item.key(), "no longer needed");
+      }
     }
   }
 

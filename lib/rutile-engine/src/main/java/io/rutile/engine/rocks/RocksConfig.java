@@ -128,6 +128,7 @@ public record RocksConfig(
     @Setting(
             key = "wal-bypass-bytes-per-sec",
             about = "Has no effect: every write goes through RocksDB's WAL.",
+            obsolete = true,
             byDefault = "0",
             bytes = true,
             online = true)

@@ -66,6 +66,7 @@ public record ServerSection(
     @Setting(
             key = "enable-context-cache",
             about = "Has no effect: request contexts are not cached.",
+            obsolete = true,
             byDefault = "true")
         boolean unusedContextCache,
     @Setting(

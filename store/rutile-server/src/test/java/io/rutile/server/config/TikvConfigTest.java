@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TikvConfigTest {
   private static final Machine MACHINE = new Machine(8, 64L << 30, 16L << 30);
@@ -365,6 +366,15 @@ class TikvConfigTest {
     assertThatThrownBy(() -> mapper.parse("t.toml", key + " = 'two'"))
         .hasMessageContaining(expected);
     assertThat(mapper.values(mapper.parse("t.toml", key + " = 64"))).containsEntry(key, 64);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"server.enable-context-cache = true", "rocksdb.wal-bypass-bytes-per-sec = 0"})
+  void anObsoleteSettingIsReported(String line) {
+    List<String> warnings = new ArrayList<>();
+    var _ = mapper.parse("t.toml", line, warnings::add);
+    assertThat(warnings).singleElement().asString().contains("ignored", line.split(" ")[0]);
   }
 
   @Test
