@@ -1,11 +1,14 @@
 package io.rutile.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rutile.cli.testing.OneNode;
+import io.rutile.client.Range;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +48,29 @@ class OltpBenchTest {
 
     assertThat(run.exitCode()).isEqualTo(1);
     assertThat(run.err()).startsWith("rutile: cluster empty: ");
+  }
+
+  @Test
+  @Tag("night")
+  void aLostStoreEndsTheRunWithOneLine(@TempDir Path directory) throws Exception {
+    try (OneNode cluster = OneNode.start(directory, Map.of())) {
+      String command = "bench oltp write_only --rows 100 --threads 2 --pd a=" + cluster.endpoint();
+      var running = CompletableFuture.supplyAsync(() -> CommandRun.of(command.split(" ")));
+      await()
+          .until(() ->
+              !cluster
+                  .db()
+                  .snapshot(cluster.db().timestamp())
+                  .scan(Range.all())
+                  .toList()
+                  .isEmpty());
+
+      cluster.store.close();
+
+      CommandRun run = running.get();
+      assertThat(run.exitCode()).isEqualTo(1);
+      assertThat(run.err()).startsWith("rutile: cluster a: ").hasLineCount(1);
+    }
   }
 
   @Test

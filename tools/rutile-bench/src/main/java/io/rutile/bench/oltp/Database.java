@@ -22,6 +22,7 @@ import io.rutile.proto.metapb.Store;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
@@ -33,6 +34,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -97,7 +99,7 @@ final class Database implements AutoCloseable {
     Queue<PendingRequest> pending = new ArrayDeque<>(sendByRegion(keys, request, backoff));
     List<Response> responses = new ArrayList<>();
     for (PendingRequest sent; (sent = pending.poll()) != null; ) {
-      Response response = Futures.await(sent.response());
+      Response response = await(sent);
       Error error = regionError(response);
       if (error.equals(Error.getDefaultInstance())) {
         responses.add(response);
@@ -107,6 +109,23 @@ final class Database implements AutoCloseable {
       }
     }
     return responses;
+  }
+
+  /** A lost request ends the benchmark, since a failover would distort its measurements. */
+  private static Response await(PendingRequest request) {
+    return Futures.await(
+        request
+            .response()
+            .exceptionally(failure -> {
+              String reason =
+                  failure instanceof TimeoutException
+                      ? "no response for " + TIMEOUT.toSeconds() + " s"
+                      : CallFailures.describe(failure);
+              throw new BenchException(
+                  ErrorCategory.RETRY_LATER,
+                  "store " + request.route().leader().getStoreId() + " failed: " + reason,
+                  failure);
+            }));
   }
 
   private List<PendingRequest> sendByRegion(
