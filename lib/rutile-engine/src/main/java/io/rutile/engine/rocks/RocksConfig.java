@@ -167,6 +167,8 @@ public record RocksConfig(
     @Section(
             value = "raftcf",
             defaults = {
+              // Each write replaces its region's apply state, so a memtable is mostly dead entries.
+              "write-buffer-size=32MB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
               "compression-per-level=no,no,no,no,no,no,no",

@@ -15,7 +15,7 @@ class MemoryBudgetTest {
 
   /** The memory size is either the machine's or a cgroup limit. */
   @ParameterizedTest
-  @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 39", "64, 44"})
+  @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 42", "64, 44"})
   void theBudgetFitsInMemory(long gib, int cachePercent) {
     TikvConfig config = TikvConfig.load(null, Map.of(), machine(gib * GIB));
     MemoryBudget plan = config.memory(machine(gib * GIB));
