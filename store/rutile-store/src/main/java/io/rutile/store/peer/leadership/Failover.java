@@ -220,7 +220,9 @@ public final class Failover {
     if (isWaiting()) {
       releaseVote(isAbandoned(view())); // a candidate may have asked before the support ended
     }
+    // The voter that earlier campaigns lacked may be back, so their backoff ends.
     campaigns = 0;
+    waitUntilNanos = contestedUntilNanos;
     int rank = rank();
     if (scheduled || (rank < 0 && !(hasWritesInFlight && isStranded()))) {
       return NEVER;
