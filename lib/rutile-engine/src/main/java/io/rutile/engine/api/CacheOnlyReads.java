@@ -18,10 +18,10 @@ public final class CacheOnlyReads {
   private CacheOnlyReads() {}
 
   /**
-   * Runs a read in the scope.
+   * Runs {@code read} in a cache-only scope.
    *
-   * @throws IncompleteReadException if it was abandoned, even if {@code read} caught that and
-   *     returned a result or threw something else
+   * @throws IncompleteReadException if the read was abandoned, even if {@code read} caught that
+   *     exception and then returned a result or threw another exception
    */
   public static <T> T call(Supplier<T> read) {
     CacheOnlyReads scope = new CacheOnlyReads();

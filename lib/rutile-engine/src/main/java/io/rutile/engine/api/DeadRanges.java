@@ -4,8 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ranges of the write CF in which a snapshot has only deleted rows, so that scans can seek past
- * them. Scans find such ranges and report them for later snapshots. Keys have no data prefix.
+ * Key ranges of the write CF in which every row is deleted, as seen by one snapshot, so that scans
+ * can seek past them. Scans find such ranges and report them for use with later snapshots. Keys
+ * have no data prefix.
  */
 public interface DeadRanges {
   /** Has no ranges, and ignores reports. */
@@ -42,7 +43,10 @@ public interface DeadRanges {
   /** The minimum number of deleted rows in a range that is worth reporting. */
   int minRows();
 
-  /** A view for a reader whose lower bound is {@code lower}. */
+  /**
+   * Returns a view that treats any key below {@code lower}, the reader's lower bound, as {@code
+   * lower}.
+   */
   default DeadRanges withLowerBound(byte[] lower) {
     DeadRanges delegate = this;
     return new DeadRanges() {

@@ -26,7 +26,10 @@ public interface EngineReader {
     return readMissing(new byte[keys.size()] @Nullable [], i -> get(cf, keys.get(i)));
   }
 
-  /** Completes a {@link #multiGet}: reads the values that are still null, up to its limit. */
+  /**
+   * Completes a {@link #multiGet} by reading the values that are still null, until they exceed
+   * {@link #MAX_MULTI_GET_BYTES}.
+   */
   static byte[] @Nullable [] readMissing(
       byte[] @Nullable [] values, IntFunction<byte @Nullable []> read) {
     long bytes = 0;
@@ -62,9 +65,9 @@ public interface EngineReader {
   }
 
   /**
-   * A {@link #prefixCursor} cursor over the write CF. Seek targets must be versioned keys, with
-   * their row as the prefix. It skips the files whose Bloom filter lacks the row, and so may be
-   * unable to step to another row.
+   * A {@link #prefixCursor} for reading the MVCC versions of a row in the write CF. Seek targets
+   * must be keys with a timestamp, and the prefix must be the key without it. The cursor skips the
+   * SST files whose Bloom filter lacks the row, and so may be unable to step to another row.
    */
   default PrefixCursor versionCursor() {
     return prefixCursor(Cf.WRITE);

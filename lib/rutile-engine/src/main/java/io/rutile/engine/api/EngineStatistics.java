@@ -8,10 +8,10 @@ import java.util.Map;
  *
  * @param properties engine properties by name and CF, for example {@code
  *     rocksdb.num-files-at-level0/write}
- * @param metrics these and more, under TiKV's metric names
+ * @param metrics the properties and other statistics, under TiKV's metric names
  * @param usedBytes bytes on disk, including write-ahead logs
- * @param unflushedBytes how much of that is only in memtables and write-ahead logs, and has yet to
- *     be flushed
+ * @param unflushedBytes the part of {@code usedBytes} that is only in memtables and write-ahead
+ *     logs, and has yet to be flushed
  * @param pendingCompactionBytes the estimated compaction debt of all CFs
  * @param level0Files the largest number of L0 files in any CF
  * @param writeStalled whether the engine is delaying or stopping writes

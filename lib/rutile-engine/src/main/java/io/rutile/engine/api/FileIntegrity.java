@@ -55,14 +55,18 @@ public interface FileIntegrity {
   }
 
   /**
-   * Sets the listener to call when {@link #verifySuspects} may have new results. It must not block.
+   * Sets the listener to call when {@link #verifySuspects} may have new results. The listener must
+   * not block.
    */
   void setSuspectListener(Runnable listener);
 
   /** The files that the engine needs, whether or not they are on disk. */
   List<DataFile> files();
 
-  /** Reads a whole file and checks its checksums. {@link #verifySuspects} reports a failure. */
+  /**
+   * Reads a whole file and checks its checksums. If the file is corrupt, {@link #verifySuspects}
+   * reports it.
+   */
   void verify(String name);
 
   /**

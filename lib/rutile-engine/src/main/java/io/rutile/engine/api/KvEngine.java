@@ -70,7 +70,8 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   /**
    * Ingests SST files atomically. With {@code move}, they are moved instead of copied.
    *
-   * @param range must contain all their keys; caches and indexes of other keys stay valid
+   * @param range a range that contains every key in the files; caches and indexes of keys outside
+   *     it stay valid
    */
   void ingest(Cf cf, KeyRange range, List<Path> files, boolean move);
 

@@ -21,7 +21,8 @@ public interface PrefixCursor extends AutoCloseable {
    * Tries to do the same as {@link #seek} by stepping forward, which is much cheaper. It may give
    * up for any reason, which leaves the cursor invalid until the next seek.
    *
-   * @return the number of steps taken on success, or its bitwise complement (negative) on failure
+   * @return the number of steps taken if it succeeded, or the bitwise complement of that number
+   *     (which is negative) if it gave up
    */
   int trySteps(byte[] key, int prefixLength, int maxSteps);
 
@@ -34,7 +35,7 @@ public interface PrefixCursor extends AutoCloseable {
    */
   boolean valid();
 
-  /** The caller must not change the array. */
+  /** Returns the current key. The caller must not change the array. */
   byte[] key();
 
   byte[] value();

@@ -52,7 +52,7 @@ public interface RaftLogBatch {
   /** Adds the changes of another batch of the same log, which another thread may have encoded. */
   void addAll(RaftLogBatch other);
 
-  /** Preallocates space for that many more bytes. */
+  /** Preallocates space for {@code bytes} more bytes. */
   void reserve(long bytes);
 
   void clear();

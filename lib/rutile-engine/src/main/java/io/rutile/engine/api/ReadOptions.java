@@ -7,7 +7,7 @@ package io.rutile.engine.api;
  * @param readaheadBytes the readahead size for long scans; 0 lets the engine choose
  * @param entries the expected number of entries; 0 if unknown
  * @param afterTs the scan may omit versions and tombstones at or below this timestamp, and so skip
- *     SST files that have no others; 0 to omit none
+ *     SST files that contain nothing newer; 0 to omit nothing
  */
 public record ReadOptions(boolean fillCache, long readaheadBytes, int entries, long afterTs) {
   public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, 0);

@@ -3,6 +3,9 @@ package io.rutile.engine.api;
 /**
  * A batch of changes that an engine applies atomically. Owned by one thread until it is written;
  * reusable after {@link #clear()}.
+ *
+ * <p>Each batch belongs to a <em>lane</em>: an ordered stream of writes, such as those of one apply
+ * worker, that the engine may buffer separately from other lanes.
  */
 public interface WriteBatch extends AutoCloseable {
   /**
@@ -18,8 +21,8 @@ public interface WriteBatch extends AutoCloseable {
   int MAX_LANES = 8;
 
   /**
-   * The lane for a store's bookkeeping, which has its own keys and need not be ordered with region
-   * writes.
+   * The lane for the store's own metadata, whose keys no other lane writes and which need not be
+   * ordered with region writes.
    */
   int LOCAL_LANE = MAX_LANES + 1;
 

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the data keys that encrypt a store's files. Each new file uses the newest key. Keys are
- * rotated periodically, and existing files keep theirs. Thread-safe.
+ * rotated periodically, and existing files keep the key that they were written with. On disk, the
+ * data keys are sealed (encrypted and authenticated) with the master key. Thread-safe.
  *
  * <p>Data keys are never deleted, even when encryption is turned off: no search can prove that a
  * key is unused, since its files may be on a disk that is not mounted.
@@ -145,7 +146,7 @@ public final class FileKeys {
    * @throws KmsException if the KMS does not provide a working key; the key file is unchanged then
    */
   public void rewrap() {
-    source.refresh(); // outside the lock, which every new file needs
+    source.refresh(); // Call the KMS without the lock, because creating a file needs it.
     reseal(source.sealingKey());
   }
 

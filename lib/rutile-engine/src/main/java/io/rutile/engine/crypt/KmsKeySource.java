@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * serialized, so that concurrent callers do not all request the same key.
  */
 final class KmsKeySource implements MasterKeySource {
-  /** Bounds the cache. A log backup task gains a key each time a store starts working on it. */
+  /**
+   * Bounds the cache. A log backup task has one more master key each time a store starts working on
+   * it.
+   */
   private static final int MAX_UNWRAPPED_KEYS = 1024;
 
   private final Kms kms;

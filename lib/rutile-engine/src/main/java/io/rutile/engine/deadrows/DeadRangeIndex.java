@@ -17,7 +17,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ranges of a store in which every row is deleted.
+ * Tracks the key ranges of a store in which every row is deleted (<em>dead</em> ranges), so that
+ * scans can skip them.
  *
  * <p>A single scan cannot prove that a range is dead, because a Put may have been written there
  * since the scan's snapshot. So its report only starts a <em>watch</em> on the range, which each
@@ -36,14 +37,19 @@ public final class DeadRangeIndex implements WriteTracker {
 
   private static final int MAX_ENTRIES = Threshold.of(256);
 
-  /** Longer bounds are not remembered, which limits the index to half a megabyte. */
+  /**
+   * Ranges with a longer start or end key are ignored, which limits the index to half a megabyte.
+   */
   private static final int MAX_KEY_BYTES = Threshold.of(1024);
 
   private static final class Entry {
     final DeadRanges.Range range;
     final boolean confirmed;
 
-    /** The lowest horizon that may confirm this watch, or use this confirmed range. */
+    /**
+     * The minimum snapshot horizon that is needed to confirm this entry or, once it is confirmed,
+     * to use it.
+     */
     final long horizon;
 
     /**
@@ -220,8 +226,8 @@ public final class DeadRangeIndex implements WriteTracker {
 
   /**
    * Joins adjacent confirmed ranges, but only those that the reporting snapshot could use. A joined
-   * range has the later horizon, so joining the others would make a long range unusable for
-   * concurrent scans just to add a few rows.
+   * range gets the later of the two horizons, so joining a recently confirmed range would make a
+   * long range unusable for concurrent scans just to add a few rows.
    */
   private List<Entry> merged(long snapshotHorizon) {
     List<Entry> merged = new ArrayList<>();

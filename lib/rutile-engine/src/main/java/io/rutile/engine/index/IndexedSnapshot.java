@@ -8,7 +8,10 @@ import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.rowcache.RowCache;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot together with the state of each index at that time. Any thread may read it. */
+/**
+ * An engine snapshot, together with the state of the row cache and the dead-range index at the time
+ * it was taken. Any thread may read it.
+ */
 final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
   private final EngineSnapshot delegate;
 

@@ -53,7 +53,10 @@ public final class LogFormat {
     return Integer.rotateRight((int) crc.getValue(), 15) + CRC_MASK;
   }
 
-  /** Encodes a short payload as a record to be appended to a log of {@code logBytes} bytes. */
+  /**
+   * Encodes a payload that spans at most two blocks as a record to be appended to a log of {@code
+   * logBytes} bytes.
+   */
   public static byte[] encodeRecord(byte[] payload, long logBytes) {
     ByteBuffer out =
         ByteBuffer.allocate(payload.length + 2 * HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);

@@ -3,11 +3,11 @@ package io.rutile.engine.raftlog;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * Validates a batch against its groups' index ranges before any of it is written, so that a batch
- * that would leave a gap is rejected entirely. Owned by the writer.
+ * Validates a Raft log batch against its groups' index ranges before any of it is written, so that
+ * a batch that would leave a gap in a group's log is rejected entirely. Owned by the log writer.
  */
 public final class BatchCheck implements LogChange.Visitor {
-  /** The ranges before the batch. */
+  /** Provides each group's index range as it is before the batch. */
   public interface Ranges {
     /** Copies the group's range, if the group is known, to {@code target}. */
     void copyRange(long groupId, LogRange target);

@@ -4,8 +4,8 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
- * Applies a frame's changes to the in-memory index, after a write and during replay. Owned by the
- * writer.
+ * Applies the changes of a frame (one {@link LogBatch} as written to a segment file) to the Raft
+ * log's in-memory index, after a write and during replay. Owned by the log writer.
  */
 final class ChangeApplier implements LogChange.Visitor {
   private final Map<Long, GroupIndex> groups;
@@ -71,7 +71,8 @@ final class ChangeApplier implements LogChange.Visitor {
   }
 
   private GroupIndex group(long groupId) {
-    GroupIndex group = groups.get(groupId); // computeIfAbsent would lock a shared bucket
+    GroupIndex group =
+        groups.get(groupId); // Try get first, because computeIfAbsent would lock a shared bucket.
     return group != null ? group : groups.computeIfAbsent(groupId, GroupIndex::new);
   }
 }

@@ -10,10 +10,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries from segments, coalescing nearby ones into one read. Thread-safe.
+ * Reads Raft log entries from segment files, coalescing adjacent entries into one read.
+ * Thread-safe.
  *
  * <p>A purge may move entries and recycle their segment between the index lookup and the read. The
- * segment's gate is then closed, and the lookup is retried.
+ * reader then finds the segment closed, and retries the lookup.
  */
 final class EntryReader {
   /** Entries at most this far apart in a file are read together. */
@@ -108,13 +109,18 @@ final class EntryReader {
       this.lengths = new int[maxEntries];
     }
 
-    /** Looks up the entries in the index; false if the group does not have the first. */
+    /**
+     * Looks up the entries in the index. Returns false if the group does not have the first entry.
+     */
     boolean locate(long maxBytes) {
       count = group.locate(first, maxBytes, locations, lengths);
       return count > 0;
     }
 
-    /** Adds the entries that one read covers; none if they have moved and must be located again. */
+    /**
+     * Reads as many entries as one file read covers, and adds them to the result. Adds nothing if a
+     * purge has moved them, in which case they must be located again.
+     */
     void read(Map<Long, Segment> segments, ReadResult result) {
       Segment segment = segments.get(GroupIndex.segmentOf(locations[0]));
       int slot = segment == null ? -1 : segment.gate.tryEnter();

@@ -5,8 +5,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the frames of one segment in order through a window of {@value #WINDOW_BYTES} bytes. Owned
- * by one thread.
+ * Reads the frames (written {@link LogBatch}es) of one Raft log segment in order, through a buffer
+ * of {@value #WINDOW_BYTES} bytes. Owned by one thread.
  */
 final class FrameReader {
   private static final int WINDOW_BYTES = 1 << 20;

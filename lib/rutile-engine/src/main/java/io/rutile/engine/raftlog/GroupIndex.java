@@ -4,14 +4,16 @@ import io.rutile.base.error.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory index of one group's entries. Each takes twelve bytes in two primitive arrays,
- * which form a ring buffer from {@code first} to {@code last}, so compaction moves nothing.
+ * The in-memory index of one Raft group's log entries. Each entry takes twelve bytes in two
+ * primitive arrays, which form a ring buffer from {@code first} to {@code last}, so compaction
+ * moves nothing.
  *
  * <p>A location has the segment ID in its upper half and the offset of the entry's bytes in its
- * lower half. {@value #MISSING} marks an entry that a later REWRITE must supply, which only happens
- * during replay. The index also keeps the segments' live byte counts up to date.
+ * lower half. {@link #MISSING} marks an entry that a later REWRITE record (see {@link LogChange})
+ * must supply, which only happens during replay. The index also keeps the segments' live byte
+ * counts up to date.
  *
- * <p>Only the log's writer modifies it, but any thread may read it, so its methods are
+ * <p>Only the log's writer modifies the index, but any thread may read it, so its methods are
  * synchronized.
  */
 final class GroupIndex {
@@ -147,7 +149,10 @@ final class GroupIndex {
     range.remove();
   }
 
-  /** Applies a REWRITE: sets the range and relocates its entries. Others keep their locations. */
+  /**
+   * Applies a REWRITE record: sets the group's range, and relocates the entries in the record.
+   * Other entries keep their locations.
+   */
   synchronized void rewrite(
       long segmentId, int base, RewrittenRange rewritten, byte[] buffer, LiveBytes live) {
     long keptFirst = Math.max(range.first(), rewritten.first());

@@ -52,10 +52,13 @@ public final class LogChange {
 
     void remove(long groupId);
 
-    /** Only the segment log writes these. */
+    /** Handles a REWRITE record, which only the purge of a {@link SegmentRaftLog} writes. */
     default void rewrite(long groupId, long first, long last, Entries entries, byte[] buffer) {}
 
-    /** Only the segment log writes these. */
+    /**
+     * Handles a TRIM record, which marks the segments below {@code firstSegmentId} as obsolete.
+     * Only the purge of a {@link SegmentRaftLog} writes it.
+     */
     default void trim(long firstSegmentId) {}
   }
 

@@ -11,17 +11,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees segments, oldest first. Live data in the oldest segment is rewritten to the end of the log:
- * states and ranges always, since they are small, and entries if there are few.
+ * Frees Raft log segments, oldest first. Live data in the oldest segment is rewritten to the end of
+ * the log. Group states and index ranges are always rewritten, since they are small; entries are
+ * rewritten if there are few.
  *
  * <p>Every region keeps its last few entries, so waiting for a segment to empty would let one idle
- * region pin the whole log. Many entries are rewritten only if most of the log is dead, or if it is
- * far above its threshold and half dead, so that a pass writes less than it frees. Otherwise the
- * groups with the oldest entries are asked to compact. A pass ignores the segments that it has
- * written itself, so it terminates.
+ * region pin the whole log. A segment with many live entries is rewritten only if most of the log
+ * is garbage, or if the log is far above its purge threshold and half garbage, so that a purge
+ * writes less than it frees. Otherwise the groups with the oldest entries are asked to compact
+ * their logs. A purge ignores the segments that it has written itself, so it terminates.
  *
- * <p>Every entry also takes heap in its group's index. If there are too many, the groups with the
- * most are asked to compact too.
+ * <p>Every entry also takes heap in its group's index. If the indexes grow too large, the groups
+ * with the most entries are asked to compact too.
  *
  * <p>Entries are rewritten in chunks, and the log's lock is released between them, so that writers
  * wait for at most one small write. Chunks are not synced: the TRIM record that retires the segment

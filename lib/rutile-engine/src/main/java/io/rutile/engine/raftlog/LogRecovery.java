@@ -12,15 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays a log's segments at startup.
+ * Replays a Raft log's segments at startup.
  *
- * <p>Frame sequence numbers are consecutive across all segments, so a lost frame or file is
- * detected. A closed segment's frames must reach the sequence at which the next segment begins. In
- * the last segment, the first bad frame is a torn tail, unless it is known to have been synced and
- * so perhaps acknowledged. Two things can prove that: the directory's {@link MarkFile}, and a later
- * intact frame, since each records the sequence that was durable when it was written. Recovery then
- * fails, as it does on invalid contents under a valid checksum. A torn tail is truncated with a
- * warning, and unacknowledged frames beyond it are erased so that they cannot reappear.
+ * <p>Each written batch is a frame with a sequence number. The numbers are consecutive across all
+ * segments, so a lost frame or file is detected. A closed segment's frames must reach the sequence
+ * at which the next segment begins.
+ *
+ * <p>In the last segment, the first invalid frame is treated as a torn tail, unless it is known to
+ * have been synced, and so may have been acknowledged. Either of two things proves that it was
+ * synced: the directory's {@link MarkFile}, or a later intact frame, since each frame records the
+ * sequence that was durable when it was written. Recovery then fails, as it does when a frame has a
+ * valid checksum but invalid contents. A torn tail is truncated with a warning, and unacknowledged
+ * frames beyond it are erased so that they cannot reappear.
  *
  * <p>Used once, by the thread that opens the log.
  */
@@ -38,7 +41,7 @@ final class LogRecovery {
     this.directory = directory;
   }
 
-  /** Groups found, by id. */
+  /** The groups that the replay found, by ID. */
   Map<Long, GroupIndex> groups() {
     return groups;
   }

@@ -9,7 +9,8 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * One file of the Raft log: a header of {@value #HEADER_BYTES} bytes, followed by frames.
+ * One file of the Raft log: a header of {@value #HEADER_BYTES} bytes, followed by frames, each of
+ * which holds one {@link LogBatch}.
  *
  * <p>The header is big-endian: magic (8), format version (4), CRC32C of the rest (4), segment ID
  * (8), the sequence of its first frame (8), and the lowest segment ID still needed when it was
@@ -17,11 +18,11 @@ import java.util.zip.CRC32C;
  *
  * <p>A new file is preallocated with {@value #GROWTH_BYTES} zero bytes at a time, so that most
  * syncs change no metadata and need no file system journal commit. A recycled file already has its
- * blocks. Large frames extend the file themselves: preallocation would double their bytes to save a
- * relatively small cost.
+ * blocks. Large frames extend the file without preallocation, which would double the bytes written
+ * to save a relatively small cost.
  *
- * <p>Only the writer appends. Any thread may read between {@code gate.tryEnter} and {@code exit},
- * which keeps the file from being recycled.
+ * <p>Only the writer appends. Any thread may read while it has entered {@link #gate}, which keeps
+ * the file from being recycled.
  */
 final class Segment {
   static final int HEADER_BYTES = 64;

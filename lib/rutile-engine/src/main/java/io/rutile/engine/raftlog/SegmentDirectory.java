@@ -21,13 +21,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of one log: {@code LOCK}, a {@link MarkFile} with the last synced frame, segments
- * {@code <id>.raftlog} with consecutive IDs, and retired files {@code <id>.recycled} that await
- * reuse.
+ * The files of one Raft log: {@code LOCK}, a {@link MarkFile} that records the sequence number of
+ * the last synced write, segments {@code <id>.raftlog} with consecutive IDs, and retired files
+ * {@code <id>.recycled} that await reuse.
  *
  * <p>A file gets a segment's name only after its header is durable, and each rename or deletion is
  * durable before the next begins, so the IDs are still consecutive after any crash. Owned by the
- * writer.
+ * log writer.
  */
 final class SegmentDirectory {
   private static final Pattern SEGMENT = Pattern.compile("(\\d{20})\\.raftlog");
@@ -84,7 +84,7 @@ final class SegmentDirectory {
     }
   }
 
-  /** Whether the directory has segments or a synced mark. */
+  /** Whether the directory has segments, or a mark file that records a synced write. */
   static boolean hasLog(Path path) throws IOException {
     return hasSegments(path) || mark(path).read().isPresent();
   }
@@ -93,7 +93,7 @@ final class SegmentDirectory {
     return new MarkFile(path, 1);
   }
 
-  /** Returns the mark that holds the sequence of the last frame known to be durable. */
+  /** Returns the file that records the sequence number of the last write known to be durable. */
   MarkFile syncedMark() {
     return syncedMark;
   }
@@ -198,9 +198,9 @@ final class SegmentDirectory {
   }
 
   /**
-   * Removes a segment that is no longer needed from the log.
+   * Removes an obsolete segment from the log.
    *
-   * @return its file, for the caller to delete; null if it is recycled
+   * @return its file, for the caller to delete; null if the file is kept for recycling
    */
   @Nullable Path retire(Segment segment) throws IOException {
     segment.close();

@@ -22,8 +22,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft log stored in shared segment files. A batch of all groups' changes takes one frame, one
- * write and one fdatasync.
+ * A Raft log stored in segment files that all groups share. A batch of all groups' changes is
+ * stored as one checksummed frame, with one write and one fdatasync.
  *
  * <p>The sync dominates the cost of a durable append, so all regions of a store share it. Syncing
  * existing blocks costs half as much as syncing a growing file, so segments are recycled. The index
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * seen.
  *
  * <p>Segments are removed strictly in ID order, after {@link LogPurger} has rewritten the live data
- * of the oldest. The remaining frames are thus always contiguous, and replaying them restores the
- * state.
+ * of the oldest segment. The remaining frames are thus always contiguous, and replaying them
+ * restores the state.
  *
  * <p>A failed sync is never retried: the kernel may have dropped the dirty pages, and would report
  * success the second time. The log then fails permanently.

@@ -10,9 +10,9 @@ import org.rocksdb.RocksDBException;
 
 /**
  * Lets RocksDB's blob GC rewrite all blob files of a column family while their garbage ratio is too
- * high. By default it rewrites only the oldest quarter of the files. With three files that rounds
- * down to zero, and it never reaches the garbage in newer files while the oldest stay live. Called
- * within the engine's gate; thread-safe.
+ * high. By default RocksDB rewrites only the oldest quarter of the files. With three files that
+ * rounds down to zero, and GC never reaches the garbage in newer files while the oldest files stay
+ * live. Thread-safe; the caller must keep the engine open.
  */
 final class BlobGarbage {
   static final double AGE_CUTOFF = 0.25;

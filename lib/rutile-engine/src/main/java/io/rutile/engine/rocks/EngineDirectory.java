@@ -22,7 +22,7 @@ public final class EngineDirectory {
   /** The file that names the MANIFEST. RocksDB treats a directory without it as empty. */
   public static final String CURRENT = "CURRENT";
 
-  /** The file of the {@link WalMark}. */
+  /** The file in which {@link WalMark} records how much of the WAL has been synced. */
   public static final String WAL_MARK = "SYNCED-WAL";
 
   private static final Pattern DATA = Pattern.compile("\\d+\\.(sst|blob|log)");

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Flushes memtables that have become idle. RocksDB would keep a memtable until it is full, perhaps
  * for days: it takes memory, a restart has to replay it, and a scan pays a cache miss for each of
- * its entries. Even a tiny one pins every WAL file since its first write, so all are flushed once
- * the whole engine is idle. Called within the engine's gate.
+ * its entries. Even a tiny memtable pins every WAL file since its first write, so all memtables are
+ * flushed once the whole engine is idle. The caller must keep the engine open.
  */
 final class IdleMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(IdleMemtables.class);

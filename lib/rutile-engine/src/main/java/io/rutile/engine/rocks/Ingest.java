@@ -19,7 +19,8 @@ import org.rocksdb.RocksDBException;
 record Ingest(RocksDB database, ColumnFamilyHandle cfHandle, List<String> files, boolean move) {
 
   /**
-   * Ingests the files. Call within the engine's gate. A failure leaves the files where they were.
+   * Ingests the files. The caller must keep the engine open. A failure leaves the files where they
+   * were.
    */
   void run() throws RocksDBException {
     try {

@@ -13,7 +13,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Point lookups in the database. Called within the engine's gate or a snapshot's, by any thread.
+ * Point lookups in the database. Thread-safe; the caller must keep the engine or the snapshot open.
  */
 final class KeyLookups {
   private final String name;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Changes the options that RocksDB accepts while it is open. The rest of a {@link RocksConfig}
- * takes effect at the next start. Called within the engine's gate. Thread-safe.
+ * takes effect at the next start. Thread-safe; the caller must keep the engine open.
  */
 final class LiveOptions {
   private static final Logger LOG = LoggerFactory.getLogger(LiveOptions.class);

@@ -147,7 +147,7 @@ final class LogScan {
 
   /**
    * Classifies a record that extends past the end of the file. A corrupt header can also cause
-   * that, so it counts as a half record only if the file ends at a disk block boundary.
+   * that, so it counts as a partial record only if the file ends at a disk block boundary.
    */
   private End classifyTruncation() {
     return diskBytes % MIN_DISK_BLOCK_BYTES == 0 ? End.PARTIAL_RECORD : End.GARBAGE;

@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
  * Detects a MANIFEST that has lost its tail. RocksDB mistakes a truncated file, or a record with a
  * corrupt length, for an interrupted write. It then forgets the SST files that later flushes and
  * ingestions added, deletes them, and replays the newest WAL on top, which leaves a hole in the
- * data. So after each flush and ingestion a {@link MarkFile} records the MANIFEST's number, length
- * and checksum. Lost compactions need no mark, since RocksDB notices that their inputs are missing.
+ * data. So after each flush and ingestion, this class records the MANIFEST's number, length and
+ * checksum (the <em>mark</em>) in a separate {@link MarkFile}. Compactions need not be recorded: if
+ * their edits are lost, RocksDB notices that their input files are missing.
  *
  * <p>Thread-safe; RocksDB's threads report the flushes.
  */

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor borrowed from a snapshot's pool, and returned to the pool on close. The pooled cursor
- * has no bounds, so it could step over any number of deleted keys to find the next live one. It
- * gives up instead, and a cursor bounded by the current prefix replaces it until the next seek.
- * Used by one thread.
+ * has no bounds, so it might have to step over any number of deleted keys to find the next live
+ * key. It gives up after a limited number, and a cursor bounded by the current prefix then replaces
+ * it until the next seek. Used by one thread.
  */
 final class PooledPrefixCursor extends AbstractPrefixCursor {
   private final RocksSnapshot owner;

@@ -42,8 +42,8 @@ final class RangeDeletions {
   private static final int MAX_POINT_DELETE_BYTES = Threshold.of(4 << 20);
 
   /**
-   * A range that is deleted key by key may contain this many existing tombstones per allowed key,
-   * so that flushes stay rare.
+   * A range is deleted key by key only if it has at most this many existing tombstones for each key
+   * that the limit allows. The allowance keeps flushes rare.
    */
   private static final long TOMBSTONES_PER_KEY = 2;
 

@@ -138,8 +138,8 @@ final class RangeEstimates {
   }
 
   /**
-   * Estimates how many of a file's bytes are in the range. RocksDB measures only all levels
-   * together, so the file is assumed to have the same distribution.
+   * Estimates how many of a file's bytes are in the range. RocksDB reports sizes only for all
+   * levels together, so the file's keys are assumed to be distributed like those of the whole CF.
    */
   private double weight(ColumnFamilyHandle cfHandle, Sst file, byte[] start, byte[] end) {
     byte[] fileEnd = Bytes.next(file.largest());

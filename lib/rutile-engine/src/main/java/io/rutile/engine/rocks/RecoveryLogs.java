@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  *       record.
  * </ul>
  *
- * <p>This class gives such headers a type that RocksDB reports as corrupt, and empties such a file
- * if it is the newest. It changes nothing that RocksDB could have replayed.
+ * <p>For the first two cases, this class gives the header a type that RocksDB reports as corrupt.
+ * For the third, it empties the later file, provided that it is the newest. It changes nothing that
+ * RocksDB could have replayed.
  */
 final class RecoveryLogs {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryLogs.class);
@@ -128,7 +129,8 @@ final class RecoveryLogs {
         file.seek(header.offset() + LogFormat.TYPE_OFFSET);
         int stored = file.read();
         file.seek(header.offset() + LogFormat.TYPE_OFFSET);
-        // Counter mode lets a bit flipped in the ciphertext flip the same bit of the plaintext.
+        // This also works for an encrypted file: in CTR mode, flipping a ciphertext bit flips the
+        // same plaintext bit.
         file.write(stored ^ header.type() ^ UNKNOWN_TYPE);
       }
     }

@@ -216,7 +216,10 @@ public record RocksConfig(
     return ConfigRecords.with(this, settings);
   }
 
-  /** The effective options of a CF, combining its own with the engine-wide ones. */
+  /**
+   * Returns the effective options of a CF, which combine its own settings with the engine-wide
+   * settings.
+   */
   public CfConfig of(Cf cf) {
     CfConfig cfConfig =
         switch (cf) {

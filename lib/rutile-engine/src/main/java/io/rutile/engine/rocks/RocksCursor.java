@@ -20,8 +20,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIteratorInterface;
 
 /**
- * A RocksDB iterator guarded by a gate. It tracks validity itself: RocksDB does not check it, and
- * moving or reading an invalid iterator is undefined behavior. Used by one thread.
+ * A RocksDB iterator with a {@link UseGate} that keeps it from being freed while in use. It tracks
+ * validity itself: RocksDB does not check it, and moving or reading an invalid iterator is
+ * undefined behavior. Used by one thread.
  */
 final class RocksCursor extends NativeChild implements EngineIterator, GuardedIterator {
   private static final int KEY_OFFSET = 2 * Long.BYTES;
@@ -92,7 +93,10 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     }
   }
 
-  /** Prepares an iterator pointer for the C API, whose calls are cheaper than JNI's with arrays. */
+  /**
+   * Returns the address of the argument buffer for the C API, which starts with the iterator
+   * pointer and has room for a key. C API calls are cheaper than JNI calls that pass arrays.
+   */
   private long arguments(int keyBytes) {
     if (scratch == null) {
       scratch = new OffHeapBuffer();
@@ -126,8 +130,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   /**
-   * Seeks, unless the cursor is already at the target. Requests for a hot row seek to it
-   * repeatedly, so a pooled cursor often is.
+   * Seeks, unless the cursor is already at the target. That is common for a pooled cursor, because
+   * requests for a hot row seek to it repeatedly.
    */
   boolean seekIfNeeded(byte[] key, int prefixLength) {
     if (isAt(key, prefixLength)) {

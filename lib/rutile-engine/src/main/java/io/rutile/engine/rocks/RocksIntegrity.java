@@ -47,7 +47,10 @@ import org.slf4j.LoggerFactory;
 final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(RocksIntegrity.class);
 
-  /** The open database. Its native objects are used within the gate. */
+  /**
+   * The open database. Its native objects may be used only after entering {@code gate}, which keeps
+   * it open.
+   */
   record Dependencies(
       Path directory,
       RocksDB database,
@@ -69,7 +72,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** The corrupt files that could not be read, as opposed to those that returned wrong data. */
   private final Set<String> unreadable = new HashSet<>();
 
-  /** The sequence number at the first attempt to drop each file. */
+  /** The database's sequence number at the first attempt to drop each file. */
   private final Map<String, Long> abandonedAt = new HashMap<>();
 
   /**
@@ -211,7 +214,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
 
   /**
    * Disables write stalls while corruption may block compactions, and re-enables them only once
-   * compactions have caught up. Call within the gate.
+   * compactions have caught up. The caller must keep the engine open.
    *
    * @return whether L0 is backlogged
    */
@@ -317,8 +320,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   /**
-   * The first phase of closing, after the gate is closed. If files are waiting to be dropped, stops
-   * compactions and lists those files with their final levels.
+   * The first phase of closing, once the engine rejects new calls. If files are waiting to be
+   * dropped, stops compactions and lists those files with their final levels.
    */
   synchronized List<LiveFileMetaData> listAbandonedFiles() {
     if (abandonedAt.isEmpty()) {
@@ -331,8 +334,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   /**
-   * The second phase of closing, after the database has closed cleanly: removes the abandoned files
-   * from the MANIFEST.
+   * The second phase of closing, after the database has closed cleanly: removes the files that are
+   * waiting to be dropped from the MANIFEST.
    */
   void remove(List<LiveFileMetaData> abandoned, DataFiles files) {
     try {

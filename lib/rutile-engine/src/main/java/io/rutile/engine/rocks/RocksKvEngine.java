@@ -525,7 +525,10 @@ public final class RocksKvEngine implements KvEngine {
     children.remove(child);
   }
 
-  /** Registers a new child object. Called within the engine's gate or a child's. */
+  /**
+   * Registers a native object, so that it is closed with the engine. The caller must have entered
+   * the gate of the engine or of another registered object.
+   */
   <T extends NativeChild> T register(T child) {
     children.add(child);
     return child;

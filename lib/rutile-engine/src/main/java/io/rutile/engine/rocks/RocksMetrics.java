@@ -19,9 +19,9 @@ import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
 
 /**
- * Reads RocksDB's properties, tickers and histograms under TiKV's names and labels, so that its
- * dashboards work. It avoids the properties that walk all SST files under RocksDB's mutex, for
- * which every snapshot waits. Called within the engine's gate, by any thread.
+ * Reads RocksDB's properties, tickers and histograms under TiKV's names and labels, so that TiKV's
+ * dashboards work. It avoids the properties that walk all SST files under RocksDB's mutex, because
+ * taking a snapshot needs that mutex too. Thread-safe; the caller must keep the engine open.
  */
 final class RocksMetrics {
   private static final String DB = "kv";

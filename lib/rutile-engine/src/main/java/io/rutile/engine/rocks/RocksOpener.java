@@ -112,7 +112,7 @@ final class RocksOpener {
    * flushing each column family. After a crash between those steps, recovery mistakes the partial
    * record for lost data.
    *
-   * @param onlyPartialRecords whether partial records are the only invalid ones in the WAL. The
+   * @param onlyPartialRecords whether partial records are the only invalid records in the WAL. The
    *     retry requires this, because the mode that ignores them would also ignore a corrupt length
    */
   private static OpenedDatabase openDatabase(
@@ -226,7 +226,10 @@ final class RocksOpener {
     }
   }
 
-  /** Checks the column family IDs and the WAL mark. Closes the database if a check fails. */
+  /**
+   * Checks the column family IDs, and that recovery has replayed all synced writes. Closes the
+   * database if a check fails.
+   */
   private static void check(Path path, OpenedDatabase opened, RocksOptions options) {
     try {
       for (Cf cf : Cf.values()) {

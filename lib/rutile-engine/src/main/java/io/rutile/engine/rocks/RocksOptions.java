@@ -259,8 +259,9 @@ final class RocksOptions implements AutoCloseable {
     if (config.bloomBitsPerKey() > 0) {
       table.setFilterPolicy(own(new BloomFilter(config.bloomBitsPerKey(), false)));
       table.setOptimizeFiltersForMemory(true);
-      // A whole file's filter takes megabytes. One that is larger than a shard of the block cache
-      // is never cached, and every lookup would read it.
+      // Partition the filters, because a whole file's filter takes megabytes. A filter that is
+      // larger than a shard of the block cache is never cached, and every lookup would read it from
+      // disk.
       table.setPartitionFilters(true).setIndexType(IndexType.kTwoLevelIndexSearch);
     }
     ColumnFamilyOptions options = own(baseCfOptions(versioned, filter));

@@ -37,13 +37,19 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   private static final int CONCURRENT_READERS =
       Math.max(4, Runtime.getRuntime().availableProcessors());
 
-  /** The first pools are indexed by CF ordinal. The pool of row cursors comes next. */
+  /**
+   * The index of the pool of version cursors. It follows the pools of prefix cursors, which are
+   * indexed by CF ordinal.
+   */
   private static final int ROW_POOL = Cf.values().length;
 
-  /** The pools for range scans follow, again by CF. */
+  /** The index of the first pool of range cursors. These are also ordered by CF ordinal. */
   private static final int RANGE_POOLS = ROW_POOL + 1;
 
-  /** A cursor keeps its read tier, so cache-only cursors have a second set of pools. */
+  /**
+   * A cursor's read tier is fixed when it is created, so cache-only cursors have a second set of
+   * pools.
+   */
   private static final int POOLS_PER_TIER = RANGE_POOLS + Cf.values().length;
 
   private final int poolSize = Math.min(MAX_IDLE_CURSORS, CONCURRENT_READERS);

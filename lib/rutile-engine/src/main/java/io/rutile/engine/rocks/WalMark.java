@@ -8,12 +8,14 @@ import java.nio.file.Path;
 
 /**
  * Detects a WAL that has lost synced writes. RocksDB mistakes any corrupt record for a torn tail,
- * and opens without it and all that follows. A store cannot always replay those writes: once they
- * are synced, it drops Raft logs, snapshots and imported SSTs. So after each sync a {@link
- * MarkFile} records RocksDB's sequence number, which recovery must reach again.
+ * and opens without that record and everything after it. A store cannot always replay those writes:
+ * once they are synced, it drops Raft logs, snapshots and imported SSTs. So after each sync, this
+ * class records RocksDB's sequence number in a separate {@link MarkFile}, and recovery must reach
+ * that number again.
  *
- * <p>That number survives a flush as long as the newest write does, so the engine must write no
- * {@code SingleDelete} and no empty range deletion. Thread-safe.
+ * <p>RocksDB recovers that sequence number from SST files only if a flush has kept the newest
+ * write. So the engine must not write a {@code SingleDelete} or an empty range deletion, which a
+ * flush may drop. Thread-safe.
  */
 final class WalMark implements AutoCloseable {
   private final Path directory;
@@ -28,7 +30,7 @@ final class WalMark implements AutoCloseable {
     this.mark = new MarkFile(directory, EngineDirectory.WAL_MARK, 1);
   }
 
-  /** Call before a database is created. */
+  /** Deletes the recorded sequence number. Call before a database is created. */
   synchronized void reset() throws IOException {
     mark.delete();
   }
@@ -36,7 +38,7 @@ final class WalMark implements AutoCloseable {
   /**
    * Checks the sequence number that recovery has reached.
    *
-   * @throws EngineException of kind CORRUPTION if it is below the synced one
+   * @throws EngineException of kind CORRUPTION if it is below the last synced sequence number
    */
   synchronized void check(long recovered) throws IOException {
     long synced = mark.read().map(numbers -> numbers[0]).orElse(0L);

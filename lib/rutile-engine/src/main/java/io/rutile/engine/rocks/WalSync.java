@@ -50,7 +50,7 @@ final class WalSync extends AbstractEventListener {
     }
   }
 
-  /** Call before the first write. */
+  /** Starts tracking the database's current WAL file. Call before the first write. */
   synchronized void onOpened(RocksDB opened) {
     database = opened.getNativeHandle();
     current = CurrentWal.number(database);

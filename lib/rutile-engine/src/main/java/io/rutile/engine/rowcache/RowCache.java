@@ -17,18 +17,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A point get from RocksDB costs one to four microseconds even when every block is cached, for
  * the skip list, index, filter and block searches. A hit here costs a tenth of that, and needs no
- * other thread. In return, every written key must mark and invalidate its row.
+ * other thread. The price is that every write must invalidate its row, and register itself in
+ * {@link WriteMarks}.
  *
- * <p>Once the cache is a quarter full, a row is admitted only at its second offer, as tracked by a
- * small table of hashes, so that keys that are read once take little space.
+ * <p>Once the cache is a quarter full, a row is admitted only the second time it is offered, as
+ * tracked by a small table of hashes, so that keys that are read once take little space.
  *
- * <p>A hit is always current: a write invalidates the row before the engine has the new value, and
- * its {@linkplain WriteMarks mark} rejects values that were read before the write ended. A put to a
- * cached RawKV row then writes the new value through, unless another write on the same mark
- * overlapped it.
+ * <p>A hit is always current. A write invalidates the row before the engine has the new value, and
+ * the row's mark (a record of its in-flight and latest writes, shared by rows with similar hashes)
+ * keeps out values that were read before the write ended. A put to a cached RawKV row then writes
+ * the new value through, unless it overlapped with another write that shares the mark.
  *
  * <p>Rows are indexed by hash, so a change to a key range cannot invalidate them directly. Lookups
- * bypass the range until {@link #purge} has scanned all rows. Thread-safe.
+ * in the range miss until {@link #purge} has scanned all rows. Thread-safe.
  */
 public final class RowCache implements CachedRows, WriteTracker {
   /** Larger rows are not cached: copying them costs more than the lookup. */
@@ -154,8 +155,8 @@ public final class RowCache implements CachedRows, WriteTracker {
   }
 
   /**
-   * Caches the new values of rows that were cached before. A row that the batch changes twice has
-   * two writes in flight on its mark, and so is not cached.
+   * Caches the new values of rows that were cached before. A row that the batch changes twice
+   * counts as having two writes in flight, and so is not cached.
    */
   private void writeThrough(TouchedRows touched, long startTime) {
     for (int i = 0; i < touched.count; i++) {
@@ -190,7 +191,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     return succeeded -> marks.endRanges(marks.tick());
   }
 
-  /** Drops some of the rows of changed ranges. Called periodically. */
+  /**
+   * Drops cached rows that lie in stale ranges, examining a bounded part of the cache per call.
+   * Called periodically.
+   */
   public void purge() {
     synchronized (shards) {
       if (stale.purging.size() == 0) {
@@ -214,7 +218,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     nextToPurge = 0;
   }
 
-  /** Begins a write, which {@link WriteMarks#end} must end. Returns whether the row was cached. */
+  /**
+   * Begins a write to one row, and invalidates the row. The caller must end the write with {@link
+   * WriteMarks#end}. Returns whether the row was cached.
+   */
   boolean beginRow(long hash) {
     marks.begin(hash);
     return shardOf(hash).drop(hash);

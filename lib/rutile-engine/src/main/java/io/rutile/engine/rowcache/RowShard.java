@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
  * One hash partition of a {@link RowCache}: pages of rows, and a table from hash to location. Rows
  * are not objects, so they cost the garbage collector nothing.
  *
- * <p>New rows are appended to one page. When it is full, another is allocated, unless the shard is
- * at its limit or a quarter of its space is invalidated rows. In that case the pages are compacted
- * round-robin. If space is short, a sweep also evicts the rows that have not been read since the
- * previous one.
+ * <p>New rows are appended to one page. When it is full, another page is allocated, unless the
+ * shard is at its limit or invalidated rows take up a quarter of its space. In that case the
+ * existing pages are swept (compacted) in round-robin order. If space is short, a sweep also evicts
+ * the rows that have not been read since the page's previous sweep.
  *
  * <p>Thread-safe. Only the engine's writers wait for the lock; readers treat a busy shard as a
  * miss.
@@ -32,7 +32,9 @@ final class RowShard {
   private final Supplier<RowPage> allocator;
   private final List<RowPage> pages = new ArrayList<>();
 
-  /** Page and offset by the low half of the hash. On a collision, only one row is kept. */
+  /**
+   * Maps the low half of a row's hash to its page and offset. On a collision, only one row is kept.
+   */
   private Int2IntHashMap locations = new Int2IntHashMap(ABSENT);
 
   /** The value of {@link WriteMarks#globalMark} at which the cached rows are valid. */
@@ -80,11 +82,14 @@ final class RowShard {
   }
 
   /**
-   * Admits a row, if it is still current. The marks are read under the lock, so a writer that sets
-   * its mark later calls {@link #drop} after this.
+   * Admits a row, if no write may have changed it. The {@link WriteMarks} are checked under the
+   * lock, so a write that begins after the check calls {@link #drop} after this method has
+   * returned.
    *
-   * @param time {@link WriteMarks#now} from before the row's snapshot was taken, or its write began
-   * @param byWriter whether the caller is the row's writer, whose mark is still set
+   * @param time the value of {@link WriteMarks#now} before the row's snapshot was taken, or before
+   *     its write began
+   * @param byWriter whether the caller is the row's writer, whose own write still counts as in
+   *     flight
    */
   void offer(long time, boolean byWriter, long hash, Cf cf, byte[] key, CachedRow row) {
     long stamp = lock.tryWriteLock();

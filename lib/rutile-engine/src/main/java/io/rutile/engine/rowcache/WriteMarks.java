@@ -5,19 +5,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Detects whether a row may have changed since it was read. Rows share marks by hash, so false
- * positives are possible, but false negatives are not.
+ * Detects whether a row may have changed since it was read. Each row hashes to a <em>mark</em>,
+ * which it shares with other rows, so false positives are possible, but false negatives are not.
  *
- * <p>A mark holds the number of writes in flight to its rows, and the time at which the last one
- * ended, on a logical clock that ticks whenever a write ends. A writer increments the count
- * <em>before</em> its change is visible, and takes the time <em>after</em> it is visible to all.
- * So:
+ * <p>A mark holds the number of writes in flight to its rows, and the time at which the last of
+ * them ended, on a logical clock that ticks whenever a write ends. A writer increments the count
+ * <em>before</em> its change is visible, and reads the time <em>after</em> the change is visible to
+ * all readers. It follows that:
  *
  * <ul>
- *   <li>a value that was current stays so while the mark is unchanged;
- *   <li>a value read from a snapshot is current if no write is in flight, and the last one ended no
- *       later than the clock's reading before the snapshot was taken: a write that the snapshot
- *       misses ends later.
+ *   <li>a value that was current remains current while the mark is unchanged;
+ *   <li>a value read from a snapshot is current if no write is in flight, and the mark's time is no
+ *       later than the clock's reading before the snapshot was taken. Any write that the snapshot
+ *       misses ends after that reading.
  * </ul>
  *
  * <p>Thread-safe and lock-free.

@@ -18,11 +18,13 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes all changes to the engine's lock CF, and keeps the {@link StoredLocks} consistent with it.
- * A lock is listed before it is written to the engine, and stays listed until {@link
- * KvEngine#changeCount} has counted its deletion.
+ * Maintains the in-memory index of the lock CF's keys ({@link StoredLocks}). All changes to the
+ * engine's lock CF go through this class, which keeps the two consistent. A lock is indexed before
+ * it is written to the engine, and stays indexed until {@link KvEngine#changeCount} has counted its
+ * deletion.
  *
- * <p>Thread-safe. Lanes have no keys in common, so their writes run concurrently.
+ * <p>Thread-safe. Different {@linkplain WriteBatch#setLane write lanes} have no keys in common, so
+ * their writes run concurrently.
  */
 final class LockIndex {
   private static final long LOCK_TIMEOUT_MILLIS = 20;
@@ -30,7 +32,10 @@ final class LockIndex {
   private final KvEngine engine;
   private final ReentrantLock scanLock = new ReentrantLock();
 
-  /** Shared by the writes of lanes, and exclusive for changes that may touch any key. */
+  /**
+   * Held in shared mode for writes in a single writer's lane, and exclusively for changes that may
+   * touch any key.
+   */
   private final ReadWriteLock writes = new ReentrantReadWriteLock();
 
   /** Ingests and file deletions in flight. Guarded by {@link #writes}. */
@@ -66,8 +71,8 @@ final class LockIndex {
           } catch (RuntimeException e) {
             update(current ->
                 current.withPutsOf(
-                    batch)); // Add the keys again: another lane may have merged them into an
-            // unknown range meanwhile.
+                    batch)); // Add the keys again: a concurrent write may have collapsed them into
+                             // an unindexed range meanwhile.
             throw e;
           }
           update(current -> current.withBatch(batch, _ -> true));
@@ -83,7 +88,10 @@ final class LockIndex {
     withLock(writes.writeLock(), () -> update(current -> current.withBatch(batch, this::isAbsent)));
   }
 
-  /** Runs an ingest or a file deletion, and marks the range's locks as unknown. */
+  /**
+   * Runs an ingest or a file deletion, and marks the range as unknown, meaning that its locks are
+   * not indexed.
+   */
   void changeFiles(KeyRange range, Runnable change) {
     markUnknown(range, 1);
     try {

@@ -8,11 +8,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges staged changes with the underlying engine's entries, for a cursor. While a staged value is
- * current, the engine's cursor is past its key. Owned by one thread.
+ * The merge logic of {@link MergedIterator} and {@link MergedCursor}: overlays the changes that
+ * {@link StagedEngine} has buffered on the underlying engine's entries. When the current entry is a
+ * staged value, the engine's cursor has already moved past that key. Owned by one thread.
  */
 final class Merge {
-  /** The engine's cursor, which has the same bounds. */
+  /** The underlying engine's cursor, which has the same bounds as the merge. */
   interface EngineCursor {
     boolean seek(byte[] key);
 

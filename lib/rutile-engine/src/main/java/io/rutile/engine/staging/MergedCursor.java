@@ -7,7 +7,10 @@ import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.LookAheadBatch;
 import org.jspecify.annotations.Nullable;
 
-/** An engine's in-place cursor with staged changes on top. Owned by one thread. */
+/**
+ * An in-place cursor that overlays the changes buffered by {@link StagedEngine} on the underlying
+ * engine's entries. Owned by one thread.
+ */
 final class MergedCursor extends InPlaceCursor {
   private final InPlaceCursor stored;
   private final Merge merge;

@@ -4,7 +4,10 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.EngineIterator;
 import org.jspecify.annotations.Nullable;
 
-/** An engine's iterator with staged changes on top. Owned by one thread. */
+/**
+ * An iterator that overlays the changes buffered by {@link StagedEngine} on the underlying engine's
+ * entries. Owned by one thread.
+ */
 final class MergedIterator implements EngineIterator {
   private final EngineIterator stored;
   private final Merge merge;
@@ -19,7 +22,7 @@ final class MergedIterator implements EngineIterator {
 
   @Override
   public boolean valid() {
-    stored.valid(); // throws once closed
+    stored.valid(); // Throws if the iterator is closed.
     return merge.isValid();
   }
 

@@ -9,8 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine's prefix cursor with staged changes on top. While a staged value is current, the
- * engine's cursor is past its key. Owned by one thread.
+ * A prefix cursor that overlays the changes buffered by {@link StagedEngine} on the underlying
+ * engine's entries. When the current entry is a staged value, the engine's cursor has already moved
+ * past that key. Owned by one thread.
  */
 final class MergedPrefixCursor implements PrefixCursor {
   private final StagedKeys changes;

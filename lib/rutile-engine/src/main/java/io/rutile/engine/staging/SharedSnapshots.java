@@ -57,8 +57,8 @@ final class SharedSnapshots {
     final long changes;
 
     /**
-     * Starts with two references: the first reader's, and the one held while this is the current
-     * snapshot.
+     * Starts at two: one reference for the first reader, and one that is held while this is the
+     * current snapshot.
      */
     private final AtomicInteger users = new AtomicInteger(2);
 

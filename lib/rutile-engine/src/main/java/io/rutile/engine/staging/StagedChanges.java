@@ -9,7 +9,10 @@ import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One lane's writes that the engine does not have yet: the last change to each key. Immutable. */
+/**
+ * The buffered writes of one {@linkplain io.rutile.engine.api.WriteBatch#setLane write lane} that
+ * have not reached the underlying engine yet. Only the last change to each key is kept. Immutable.
+ */
 final class StagedChanges {
   /**
    * The last change to a key.
@@ -20,7 +23,7 @@ final class StagedChanges {
   record Change(byte @Nullable [] value) {
     static final Change DELETION = new Change(null);
 
-    /** The value, for a caller who may modify it. */
+    /** Returns a copy of the value, which the caller may modify. */
     byte @Nullable [] copy() {
       return value == null ? null : value.clone();
     }
@@ -64,7 +67,7 @@ final class StagedChanges {
     return writtenBytes;
   }
 
-  /** Whether any of those batches put or deleted a lock. */
+  /** Whether any staged batch put or deleted a lock. */
   boolean touchesLocks() {
     return touchesLocks;
   }

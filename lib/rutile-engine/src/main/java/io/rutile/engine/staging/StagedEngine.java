@@ -26,22 +26,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stages small writes on the heap, and drains them into the engine as one atomic batch.
+ * Buffers (<em>stages</em>) small writes on the heap, and later writes (<em>drains</em>) them to
+ * the underlying engine as one atomic batch.
  *
  * <p>A lock that is released before the drain never reaches the engine, and neither do a region's
- * intermediate apply states. The rest enters the memtables in key order, with warm CPU caches.
- * Since the engine changes only at a drain, readers share its snapshot and cursors in between.
+ * intermediate apply states. The remaining changes enter the memtables in key order, which keeps
+ * the CPU caches warm. Since the engine changes only at a drain, readers share its snapshot and
+ * cursors in between.
  *
- * <p><b>Lanes.</b> Each {@linkplain WriteBatch#setLane lane} is staged and drained on its own, so
- * apply workers write to the engine concurrently.
+ * <p><b>Lanes.</b> A {@linkplain WriteBatch#setLane lane} is an ordered stream of writes, such as
+ * those of one apply worker. Each lane is staged and drained on its own, so apply workers write to
+ * the engine concurrently.
  *
- * <p><b>Durability.</b> A write reaches the engine only after the earlier ones of its own lane and
- * of the shared lane. Everything else that changes or syncs the engine drains all lanes first.
+ * <p><b>Durability.</b> A write reaches the engine only after the earlier writes of its own lane
+ * and of the {@linkplain WriteBatch#SHARED_LANE shared lane}. Everything else that changes or syncs
+ * the engine drains all lanes first.
  *
- * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the staged changes and the stored
- * locks, and retries if the engine's change count has increased meanwhile. A writer removes staged
- * changes only after their drain has increased that count. So the reader sees every write, whether
- * or not the snapshot includes a drain that is in flight.
+ * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the staged changes and the
+ * {@linkplain LockIndex lock index}, and retries if the engine's change count has increased
+ * meanwhile. A writer removes staged changes only after their drain has increased that count. So
+ * the reader sees every write, whether or not the snapshot includes a drain that is in flight.
  *
  * <p>Thread-safe. Readers take no lock. Nothing else may write to the engine's lock CF.
  */
@@ -52,8 +56,8 @@ public final class StagedEngine extends ForwardingEngine {
   private static final int BYTES_PER_KEY = Threshold.of(1 << 10);
 
   /**
-   * A batch is staged only if it is within a lane's limits divided by this. A larger one would gain
-   * nothing.
+   * A batch is staged only if it is no larger than a lane's limits divided by this. Staging a
+   * larger batch would gain nothing.
    */
   private static final int BATCH_LIMIT_DIVISOR = Threshold.of(4);
 
@@ -73,7 +77,10 @@ public final class StagedEngine extends ForwardingEngine {
   private final ReadWriteLock ingestLock = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
 
-  /** Held to stage in a lane, and to drain it. A thread holds at most one. */
+  /**
+   * A lane's lock is held while staging to it or draining it. A thread holds at most one of these
+   * locks.
+   */
   private final ReentrantLock[] laneLocks = new ReentrantLock[StagingArea.LANES];
 
   private volatile StagingArea area = StagingArea.EMPTY;
@@ -210,8 +217,8 @@ public final class StagedEngine extends ForwardingEngine {
       if (isFull(area.lane(lane))) {
         drain(lane);
       }
-      // Checked before publishing too. Otherwise the batch could miss a lock that another lane is
-      // about to write to the engine.
+      // Check this here as well as in publish. Otherwise the batch could miss a lock that another
+      // lane is about to write to the engine.
       if (!area.admits(lane)) {
         return false;
       }
@@ -228,8 +235,8 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   /**
-   * Replaces a lane's changes, unless the staging area does not admit the lane. Always succeeds for
-   * a lane that already has changes.
+   * Replaces a lane's staged changes, and returns true, unless the staging area does not accept
+   * changes in that lane now. Always succeeds for a lane that already has changes.
    */
   private boolean publish(int lane, StagedChanges changes) {
     synchronized (publishLock) {

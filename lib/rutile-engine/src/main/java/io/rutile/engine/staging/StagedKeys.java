@@ -6,7 +6,10 @@ import io.rutile.base.collect.SortedTree.Node;
 import io.rutile.engine.staging.StagedChanges.Change;
 import org.jspecify.annotations.Nullable;
 
-/** One CF's changes in several lanes, searched as one sorted map. Immutable. */
+/**
+ * A sorted view of one CF's staged (buffered) changes across several write lanes. It is a linked
+ * list with one tree per lane, searched as a single map. Immutable.
+ */
 record StagedKeys(SortedTree<Change> lane, @Nullable StagedKeys others) {
   @Nullable Node<Change> ceilingEntry(byte[] key) {
     return min(lane.ceilingEntry(key), others == null ? null : others.ceilingEntry(key));

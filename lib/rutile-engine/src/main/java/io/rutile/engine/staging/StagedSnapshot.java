@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shared snapshot of the engine, combined with the changes that were staged at that time. Any
- * thread may read it.
+ * A snapshot of a {@link StagedEngine}: a shared snapshot of the underlying engine, combined with
+ * the changes that were staged at that time. Any thread may read it.
  */
 final class StagedSnapshot implements EngineSnapshot {
   private final StagedEngine owner;

@@ -9,10 +9,11 @@ import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The staged changes of all lanes. Immutable.
+ * The changes that a {@link StagedEngine} has buffered, for all {@linkplain WriteBatch#setLane
+ * write lanes}. Immutable.
  *
- * <p>No key is staged in two lanes: writers ensure that among their own lanes, and the shared lane
- * has changes only while no other does.
+ * <p>No key is staged in two lanes. Writers keep the keys of their own lanes disjoint, and the
+ * shared lane, which may hold any key, has changes only while all other lanes are empty.
  */
 final class StagingArea {
   static final int LANES = WriteBatch.LOCAL_LANE + 1;

@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks where the engine's lock CF may have entries, so that reads neither look up absent locks
- * nor step over their tombstones. Immutable.
+ * An in-memory index of where the engine's lock CF may have entries, so that reads neither look up
+ * absent locks nor step over their tombstones. It consists of a set of keys, and of <em>unknown
+ * ranges</em>, whose locks are not indexed. Immutable.
  *
  * <p>Invariant: each lock in the engine is in the key set or in an unknown range. Every put is
  * added to the key set, even within an unknown range, so a scan of that range finds all the locks
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredLocks {
   /**
-   * When the index is full, the key limit divided by this is the number of keys to collapse into
-   * one unknown range.
+   * When the index is full, {@code maxKeys} divided by this many keys are collapsed into one
+   * unknown range.
    */
   private static final int COLLAPSE_DIVISOR = Threshold.of(32);
 
@@ -56,7 +57,9 @@ final class StoredLocks {
       this.end = end;
     }
 
-    /** Counts down the backoff, and returns whether the range should be scanned in this round. */
+    /**
+     * Counts down the backoff by one attempt, and returns whether the range should be scanned now.
+     */
     boolean isDue() {
       skips = Math.max(-1, skips - 1);
       return skips < 0;

@@ -26,9 +26,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Enforces the access policy on one server's ports.
  *
- * <p>It never fails open: it allows only health checks until the first {@link #update}, and keeps
- * the last policy until the next. An update also ends the open streams that it no longer allows. A
- * server without TLS cannot identify callers and does not install it.
+ * <p>It never fails open: it allows only health checks until the first {@link #update}, and a
+ * policy stays in force until it is replaced. An update also ends the open streams that the new
+ * policy does not allow. A server without TLS cannot identify callers, and does not install this
+ * interceptor.
  *
  * <p>Thread-safe.
  */
@@ -87,7 +88,8 @@ public final class AccessControl implements ServerInterceptor {
     if (call.getMethodDescriptor().getType() == MethodType.UNARY) {
       return guarded.start(headers, next);
     }
-    // Registered before the first check, so that no update falls between the two.
+    // Register the stream before its first check, so that it cannot miss a policy update in
+    // between.
     streams.add(guarded);
     Context context =
         Context.current()

@@ -109,8 +109,8 @@ public final class AccessPolicy {
   }
 
   /**
-   * The name that a call is authorized as. Only a server of the cluster may act on behalf of
-   * another caller.
+   * Returns the name that a call is authorized as. Only a server of the cluster may act on behalf
+   * of another caller.
    *
    * @param chain the original caller, then each server that forwarded the call
    */

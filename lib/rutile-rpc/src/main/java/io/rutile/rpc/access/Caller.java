@@ -75,7 +75,7 @@ public final class Caller {
   /**
    * Returns the request, narrowed to this caller's keys if necessary.
    *
-   * @throws AccessDeniedException if it accesses keys that the caller may not
+   * @throws AccessDeniedException if the request accesses keys that the caller has no access to
    */
   @SuppressWarnings("unchecked") // A filter preserves the request's type.
   public <Q extends Message> Q confine(Q request) {

@@ -29,8 +29,9 @@ public final class CallerChain {
       Metadata.Key.of(HEADER, Metadata.ASCII_STRING_MARSHALLER);
 
   /**
-   * The header in which a gateway passes {@link PeerNames#allNames} of its caller, encoded like the
-   * chain. It can only reduce rights, so it is accepted from any sender.
+   * The header in which a gateway passes all the {@linkplain PeerNames#allNames certificate names}
+   * of its caller, encoded like {@link #HEADER}. It can only reduce rights, so it is accepted from
+   * any sender.
    */
   public static final Metadata.Key<String> GATEWAY_CALLER =
       Metadata.Key.of("rutile-gateway-caller", Metadata.ASCII_STRING_MARSHALLER);

@@ -3,12 +3,12 @@ package io.rutile.rpc.access;
 import java.util.Map;
 
 /**
- * The privileges that a policy grants to one name. Keys are in the form that requests use: not
- * encoded, and with the keyspace prefix in API V2.
+ * The privileges that a policy grants to one certificate name. Keys are in the form that requests
+ * use: not encoded, and with the keyspace prefix in API V2.
  *
  * @param right the highest right held
- * @param related the readable keys, plus all keys of the tenants that may write some of them. These
- *     include the primary and the secondaries of any lock on a readable key.
+ * @param related the readable keys, plus all writable keys of every tenant that may write some
+ *     readable key. This covers the primary and the secondaries of any lock on a readable key.
  * @param keyspaces the IDs of the keyspaces with a grant, by name
  */
 public record Privileges(

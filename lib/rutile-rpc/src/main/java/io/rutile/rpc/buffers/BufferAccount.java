@@ -7,9 +7,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The allocator of one call or one connection, and its share of the {@link NetworkBuffers}. A
- * connection's own account holds the buffers that belong to no call, such as partial frames and TLS
- * records.
+ * The buffer allocator of one call or one connection, which counts the bytes that it holds against
+ * the process-wide limit of {@link NetworkBuffers}. A connection's own account holds the buffers
+ * that belong to no call, such as partial frames and TLS records.
+ *
+ * <p>An account is <em>stalled</em> while it holds buffers without making progress. When memory is
+ * short, it may be <em>evicted</em>, which ends its call or connection.
  *
  * <p>Thread-safe. Only the threads that serve this call or connection take its monitor.
  */
@@ -75,7 +78,10 @@ public final class BufferAccount extends CountingAllocator {
     return call;
   }
 
-  /** Exempts this call and its connection, but not the connection's other calls, from eviction. */
+  /**
+   * Marks this call as coming from another cluster node. That exempts the call and its connection,
+   * but not the connection's other calls, from eviction.
+   */
   public void markPeer() {
     peer = true;
     connection.peer = true;
@@ -101,9 +107,9 @@ public final class BufferAccount extends CountingAllocator {
   }
 
   /**
-   * Whether this call holds buffers while they are scarce, and so should end now if its client is
-   * not reading. Waiting to evict it at the limit would free them too late for a large response
-   * that needs them immediately.
+   * Whether this call holds buffers while over half of the limit is in use, and so should be ended
+   * now if its client is not reading. Evicting it only at the limit would free its buffers too late
+   * for a large response that needs them immediately.
    */
   public boolean holdsScarceBuffers() {
     return !peer && bytes > 0 && networkBuffers.isHalfFull();
@@ -128,7 +134,7 @@ public final class BufferAccount extends CountingAllocator {
   }
 
   /**
-   * Evicts other holders if necessary to make room for this call's buffers. Returns false if this
+   * Evicts other accounts if necessary to make room for this call's buffers. Returns false if this
    * call itself is evicted.
    */
   public boolean admit() {

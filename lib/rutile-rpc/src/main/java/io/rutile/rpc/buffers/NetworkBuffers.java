@@ -19,11 +19,13 @@ import org.slf4j.LoggerFactory;
  * Limits the network buffers of a process's incoming connections. Every call and connection
  * allocates through its own {@link BufferAccount}, so the count is exact.
  *
- * <p>Above three quarters of the direct memory, holders are evicted in this order: stalled holders,
- * longest stall first; then the calls of the connection that holds the most, large and new calls
- * first. Old calls are evicted last, because they carry a client's other requests, and so that at
- * least some of many concurrent uploads finish. A connection is closed only if it is stalled
- * itself. Peers are never evicted.
+ * <p>When usage exceeds three quarters of the direct memory, calls and connections are evicted
+ * (ended) to free their buffers. Stalled ones, which hold buffers without making progress, go
+ * first, longest stall first. Next come the calls of the connection that holds the most, large and
+ * new calls first. Old calls are evicted last, because they carry a client's other requests, and so
+ * that at least some of many concurrent uploads finish. A connection is closed only if it is
+ * stalled itself. Calls and connections that are marked as coming from other cluster nodes (peers)
+ * are never evicted.
  *
  * <p>Pausing reads from a socket would not help, because freeing buffers requires reading its
  * window updates and the rest of its partial messages.
@@ -64,8 +66,8 @@ public final class NetworkBuffers {
   private final long limitBytes;
 
   /**
-   * Above the eviction limit, because evicted buffers are freed with a delay. The memory above the
-   * hard limit is reserved for peers and outgoing connections.
+   * Higher than the eviction limit, because evicted buffers are freed with a delay. The memory
+   * above the hard limit is reserved for other cluster nodes and outgoing connections.
    */
   private final long hardLimitBytes;
 

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Collects hardware, system and load information from the JVM and Linux's {@code /proc}. Without
- * {@code /proc}, its items are omitted.
+ * Collects hardware, system and load information from the JVM and Linux's {@code /proc}. If there
+ * is no {@code /proc}, the items that come from it are omitted.
  */
 final class MachineInfo {
   /** The directories under {@code /proc/sys} whose settings are reported. */
@@ -117,7 +117,10 @@ final class MachineInfo {
     add(response, "system", "sysctl", settings);
   }
 
-  /** Some settings are unreadable despite their file mode. */
+  /**
+   * Reads one sysctl setting. Some settings are unreadable despite their file mode, and are
+   * reported as empty.
+   */
   private static void readSetting(Map<String, String> settings, String name, Path file) {
     try {
       byte[] value = Files.readAllBytes(file);

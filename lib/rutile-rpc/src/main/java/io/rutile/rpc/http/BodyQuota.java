@@ -3,14 +3,17 @@ package io.rutile.rpc.http;
 import io.rutile.base.memory.MemoryQuota;
 
 /**
- * Reserves memory for a request body before its handler parses it, and refuses the request when
- * there is none. Thread-safe.
+ * Reserves memory for a request body before its handler parses it, and rejects the request if the
+ * quota is exhausted. Thread-safe.
  */
 public final class BodyQuota implements Router.Middleware {
   /** JSON parsed into maps and lists takes about this many times its text. */
   private static final int PARSED_SIZE_FACTOR = 16;
 
-  /** A map with its table, and the copy that a handler makes of it. */
+  /**
+   * The estimated heap size of a JSON object: a map with its hash table, plus the copy that a
+   * handler makes of it.
+   */
   private static final int OBJECT_BYTES = 256;
 
   private static final int ELEMENT_BYTES = 64;

@@ -34,7 +34,10 @@ public final class ConnectionLimit {
   private static final int SAMPLE_SIZE = 32;
   private static final int MIN_CONNECTIONS = 16;
 
-  /** A connection that has sent nothing yet counts as idle for this much longer. */
+  /**
+   * A connection that has sent nothing yet is treated as if it had already been idle for this long
+   * when it opened.
+   */
   private static final long SILENT_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final int max;

@@ -9,9 +9,9 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * Compresses large responses on the handler's thread, for clients that accept gzip. Netty's
- * compressor would block the event loop, which also serves gRPC. It would do so for every large
- * response, and for a large fraction of a second on the first connection, while it loads zstd.
- * Stateless.
+ * compressor is not used because it runs on the event loop, which also serves gRPC. It would block
+ * the loop for every large response, and for a large fraction of a second on the first connection,
+ * while it loads zstd. Stateless.
  */
 final class GzipResponses {
   private static final int MIN_COMPRESSED_BYTES = 1024;

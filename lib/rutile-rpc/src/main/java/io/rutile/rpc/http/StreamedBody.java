@@ -21,19 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a response while its body is being written, holding one chunk at a time. A body that fits
- * into the first chunk is not streamed at all, and a failure within the first chunk is still a
- * status 500. A later failure resets the connection, so that no client takes a truncated body for a
- * complete one.
+ * Streams an HTTP response while its body is being written, buffering one chunk at a time. A body
+ * that fits into the first chunk is not streamed at all, and a failure within the first chunk can
+ * still be reported as status 500. A later failure resets the connection, so that no client
+ * mistakes a truncated body for a complete one.
  *
- * <p>Owned by: the handler's thread.
+ * <p>Owned by the handler's thread.
  */
 final class StreamedBody extends OutputStream {
   private static final Logger LOG = LoggerFactory.getLogger(StreamedBody.class);
 
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** A client that accepts no chunk for this long is disconnected. */
+  /** The client is disconnected if writing one chunk takes longer than this. */
   private static final long WRITE_TIMEOUT_SECONDS = 60;
 
   /**

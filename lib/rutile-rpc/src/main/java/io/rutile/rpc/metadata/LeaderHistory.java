@@ -6,20 +6,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent PD leaders in the lineage of one copy of PD's data. Each leadership has a random ID,
- * and its successor records the TSO bound that it inherited. If a store has seen an unknown leader,
- * or a timestamp beyond that leader's bound, PD has lost part of its history. No clocks are
- * compared. Immutable.
+ * The recent leader terms of PD, as recorded in PD's own data. Stores use it to detect that PD has
+ * lost part of its history, for example after a restore from a backup.
  *
- * @param horizonMillis the newest bound of the leaders that are no longer listed
- * @param current the ID of the current leadership; 0 if there is none
+ * <p>Each leader term has a random ID, and the next leader records the TSO upper bound that it
+ * inherited from that term. If a store has seen an unknown term, or a timestamp beyond that term's
+ * bound, PD has lost data. No clocks are compared. Immutable.
+ *
+ * @param horizonMillis the highest TSO bound of the terms that are too old to be listed
+ * @param current the ID of the current term; 0 if there is none
  */
 public record LeaderHistory(long horizonMillis, List<PastLeader> past, long current) {
   public static final LeaderHistory EMPTY = new LeaderHistory(0, List.of(), 0);
 
   private static final int MAX_PAST = 32;
 
-  /** A former leadership, whose timestamps were all below the bound. */
+  /** A former leader term, whose timestamps were all below {@code boundMillis}. */
   public record PastLeader(long id, long boundMillis) {}
 
   public LeaderHistory {

@@ -16,13 +16,13 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * One store's copy of PD's metadata. The store's file, its status port and PD's inbox all use the
- * same encoding: gzip, whose CRC covers the whole content. Immutable.
+ * One store's copy of PD's metadata, from which PD can recover lost data. The same encoding is used
+ * in the store's local file, on its status port, and when it is sent to PD: gzip, whose CRC covers
+ * the whole content. Immutable.
  *
  * @param safePoints the GC safe points that the store has acted on, by keyspace ID or {@link
  *     #CLUSTER_SCOPE}
- * @param pairs key-value pairs from PD's own store, which are a few seconds older than the other
- *     fields
+ * @param pairs entries of PD's key-value store, which are a few seconds older than the other fields
  */
 public record MetadataCopy(
     long clusterId,
@@ -41,7 +41,8 @@ public record MetadataCopy(
   /**
    * The latest state of PD that the store has observed.
    *
-   * @param leaderId the last leadership that the store heard from, see {@link LeaderHistory}
+   * @param leaderId the ID of the last PD leader term that the store heard from, see {@link
+   *     LeaderHistory}
    * @param millis the physical part of the last timestamp that the store got from that leader
    * @param boundMillis an upper bound on every timestamp that can have reached the store by now
    * @param silentMillis the time since the store last heard from PD
@@ -107,7 +108,7 @@ public record MetadataCopy(
       for (int remaining = in.readInt(); remaining > 0; remaining--) {
         pairs.put(read(in).toStringUtf8(), read(in));
       }
-      if (in.read() != -1) { // reaching the end checks the CRC
+      if (in.read() != -1) { // Reading to the end of the stream also verifies the CRC.
         throw new IOException("unexpected bytes at the end");
       }
       return new MetadataCopy(clusterId, storeId, seen, policy, safePoints, pairs);

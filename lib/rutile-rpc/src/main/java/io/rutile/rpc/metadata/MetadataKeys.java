@@ -8,10 +8,16 @@ public final class MetadataKeys {
   /** A {@link LeaderHistory}. */
   public static final String HISTORY = LEADER_PREFIX + "history";
 
-  /** Milliseconds by which timestamps are ahead of the leader's clock; absent if they are not. */
+  /**
+   * The number of milliseconds by which TSO timestamps are ahead of the leader's clock. The key is
+   * absent if they are not ahead.
+   */
   public static final String TSO_AHEAD = LEADER_PREFIX + "tso-ahead";
 
-  /** A store puts a {@link MetadataCopy} here, under its ID. PD deletes it once it is merged. */
+  /**
+   * The prefix under which a store submits its {@link MetadataCopy}, followed by the store ID. PD
+   * deletes the key after merging the copy into its own metadata.
+   */
   public static final String INBOX_PREFIX = "/rutile/recovery/inbox/";
 
   private MetadataKeys() {}

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call's share of the request quota. It covers a single request from its arrival (a {@link
- * RequestReservation}), a stream's large message while it is being handled, and the call's {@link
- * UnsentResponses}. A service with a long-lived stream must itself account for what it keeps after
- * handling a message.
+ * The memory that one gRPC call has reserved from the server's request quota. It covers the request
+ * of a call that sends only one (a {@link RequestReservation}), a stream's large message while it
+ * is being handled, and the call's {@link UnsentResponses}. A service with a long-lived stream must
+ * itself account for what it keeps after handling a message.
  *
- * <p>Owned by: the call. gRPC may end the call from another thread.
+ * <p>Owned by the call, although gRPC may end the call from another thread.
  */
 final class CallMemory extends ServerStreamTracer {
   private static final Context.Key<CallMemory> KEY = Context.key("rutile-call-memory");
@@ -58,7 +58,10 @@ final class CallMemory extends ServerStreamTracer {
     return rejection;
   }
 
-  /** Whether other calls may need the request memory that this one holds. */
+  /**
+   * Whether this call holds request memory while over a quarter of the quota is in use, so that
+   * other calls may need it.
+   */
   boolean holdsScarceMemory() {
     return unsent.bytes() + request.bytes() > 0 && quota.usedBytes() > quota.limitBytes() / 4;
   }
@@ -68,7 +71,7 @@ final class CallMemory extends ServerStreamTracer {
    * rejected.
    */
   boolean reserveEncoded(int bytes) {
-    // A single request is already reserved, when gRPC reports its size.
+    // If the call sends only one request, it was already reserved when gRPC reported its size.
     return type.clientSendsOneMessage() ? rejection == null : reserve(bytes);
   }
 

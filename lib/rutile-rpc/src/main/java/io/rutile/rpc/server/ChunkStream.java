@@ -23,10 +23,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Passes the chunks of a client stream, in order, to a consumer that may block. Only small chunks
- * are read ahead. Each chunk is reserved from the memory quota before it is decoded. The stream
- * fails with {@code RESOURCE_EXHAUSTED}, which clients retry, if a chunk does not fit or the {@link
- * StreamLimit} does not admit the stream. Called on the transport's thread.
+ * Passes the chunks of a client stream, such as an SST import, in order to a consumer that may
+ * block. Only small chunks are read ahead. Memory for each chunk is reserved from the quota before
+ * the chunk is decoded. The stream fails with {@code RESOURCE_EXHAUSTED}, which clients retry, if a
+ * chunk does not fit or the {@link StreamLimit} does not admit the stream. Called on the
+ * transport's thread.
  *
  * @param <Q> the chunk type
  * @param <R> the response type
@@ -141,7 +142,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   private ChunkStream<Q, R> open() {
     call.disableAutoRequest();
-    // gRPC runs exactly one of the two, however the call ends.
+    // gRPC runs exactly one of these two handlers, however the call ends.
     call.setOnCancelHandler(this::onCallEnded);
     call.setOnCloseHandler(this::onCallEnded);
     if (sink.allowsProbes() || admit()) {
@@ -168,7 +169,10 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     return true;
   }
 
-  /** Fails the stream if it has been idle for that long. The close handler then closes the sink. */
+  /**
+   * Fails the stream if it has been idle for at least {@code idleNanos}. The close handler then
+   * closes the sink.
+   */
   private synchronized void evictIfIdle(long idleNanos) {
     if (queued == 0 && !finishing && streams.nowNanos() - lastActiveNanos >= idleNanos) {
       reportFailure(
@@ -211,8 +215,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   }
 
   /**
-   * Raises the reservation to the chunk's decoded size, and queues the chunk. If it does not fit,
-   * releases the {@code held} bytes and fails the stream.
+   * Raises the reservation to the chunk's decoded size, and queues the chunk. If the chunk does not
+   * fit, releases the bytes already reserved and fails the stream.
    */
   private void enqueue(byte[] encoded, long held) {
     int length = encoded.length;

@@ -33,10 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives each call of a gRPC connection its {@link BufferAccount}. It also ends calls that are
- * evicted, exceed the call limit, or have unread responses while memory is scarce. It does so at
- * the HTTP/2 layer, because gRPC would queue a call's status behind its unread data and free
- * nothing.
+ * Tracks the calls of one gRPC connection, and gives each call its {@link BufferAccount}. It also
+ * ends calls that are evicted to free network buffers, that exceed the call limit, or that have
+ * unread responses while memory is scarce. It ends them at the HTTP/2 layer, because gRPC would
+ * queue a call's status behind its unread data and free nothing.
  *
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
@@ -69,7 +69,10 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   /** The call whose headers gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable Call> OPENING = new FastThreadLocal<>();
 
-  /** gRPC calls this while it reads a call's headers. */
+  /**
+   * Supplies each new call's {@link CallMemory} as its tracer. gRPC calls this factory while it
+   * reads the call's headers.
+   */
   static final ServerStreamTracer.Factory TRACERS =
       new ServerStreamTracer.Factory() {
         @Override
@@ -82,8 +85,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
    * The limits that the connections of a server share.
    *
    * @param calls the limit on open calls; it counts calls, not bytes
-   * @param peerPaths the paths of the methods registered with {@link
-   *     OnePortServer.Builder#peerStream}
+   * @param peerPaths the paths of the methods that only other cluster nodes call, as registered
+   *     with {@link OnePortServer.Builder#peerStream}
    */
   record Limits(
       MemoryQuota requests,
@@ -177,7 +180,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       int window = http2.remote().flowController().windowSize(stream);
       if (window != sendWindow) {
         sendWindow = window;
-        onRead(); // a slow link may take longer than the timeout for one buffer
+        onRead(); // Count any progress: on a slow link, sending one buffer may take longer than the
+                  // timeout.
       }
       boolean queued = http2.remote().flowController().hasFlowControlled(stream);
       unreadChecks = queued ? unreadChecks + 1 : 0;

@@ -9,15 +9,15 @@ import java.io.InputStream;
 import java.util.concurrent.Semaphore;
 
 /**
- * Limits concurrent inflating and decoding of messages whose service reserves their memory only
- * afterwards. The number of event loops scales with the CPUs, not with the heap, so together they
- * could exhaust the heap. A thread waits only for other threads' decoding, never for I/O.
- * Thread-safe.
+ * Limits how many messages are decompressed and decoded at a time, for services that reserve a
+ * message's memory only after decoding it. The number of event loops scales with the CPUs, not with
+ * the heap, so together they could exhaust the heap. A thread waits only for other threads'
+ * decoding, never for I/O. Thread-safe.
  */
 public final class DecodeLimit {
   public static final DecodeLimit SHARED = new DecodeLimit(Runtime.getRuntime().maxMemory() / 8);
 
-  /** Encoded bytes per permit. Shorter messages need none. */
+  /** The number of encoded bytes per semaphore permit. Shorter messages need no permit. */
   private static final int PERMIT_BYTES = 16 << 10;
 
   /** The {@link DecodedSize} per byte of a message that has only empty fields. */

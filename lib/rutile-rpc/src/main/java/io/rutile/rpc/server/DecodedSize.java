@@ -29,7 +29,10 @@ public final class DecodedSize {
   /** The object overhead of one key, value or nested message while the store processes it. */
   private static final int FIELD_BYTES = 160;
 
-  /** Deeper messages, which only expressions have, are assumed to consist of small fields. */
+  /**
+   * The maximum nesting depth to scan. Deeper messages, which occur only in coprocessor
+   * expressions, are assumed to consist of small fields.
+   */
   private static final int MAX_DEPTH = 32;
 
   private static final int SMALL_FIELD_EXPANSION = 16;
@@ -70,7 +73,10 @@ public final class DecodedSize {
         int start = in.getTotalBytesRead();
         if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_START_GROUP) {
           bytes +=
-              (long) FIELD_BYTES * (length - start) / 2; // as if all the rest were empty fields
+              (long) FIELD_BYTES
+                  * (length - start)
+                  / 2; // Assume the worst case, in which the rest of the message consists of empty
+                       // fields.
           return;
         }
         if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * <p>It is only a fast path: gRPC still opens and ends the call, and carries every message that the
  * fast path declines. A message takes the fast path only while gRPC has no data of this call in
  * flight in the same direction, which is determined by counting the bytes that enter and leave
- * gRPC. Interceptors do not see these messages, so access control is checked here for each.
+ * gRPC. Interceptors do not see fast-path messages, so this class checks access control for each of
+ * them.
  *
- * <p>Owned by: the connection's event loop, except where a method says otherwise.
+ * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
 public final class DirectStream {
   private static final Context.Key<DirectStream> KEY = Context.key("rutile-direct-stream");
@@ -61,8 +62,8 @@ public final class DirectStream {
   }
 
   /**
-   * Returns the current call's direct stream, or null unless its method is {@linkplain
-   * OnePortServer.Builder#direct direct}.
+   * Returns the current call's direct stream, or null if its method was not registered with {@link
+   * OnePortServer.Builder#direct}.
    */
   public static @Nullable DirectStream ofCurrentCall() {
     DirectStream direct = KEY.get();

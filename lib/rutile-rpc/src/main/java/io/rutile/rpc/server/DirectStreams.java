@@ -45,7 +45,10 @@ final class DirectStreams extends ChannelDuplexHandler {
 
   private static final int MAX_READ_BYTES = 64 << 10;
 
-  /** gRPC may queue a slice, which pins its whole buffer. Shorter ones are copied instead. */
+  /**
+   * Reads shorter than this are copied instead of sliced, because gRPC may queue a slice, which
+   * pins its whole buffer.
+   */
   private static final int MIN_SLICE_BYTES = MIN_READ_BYTES / 8;
 
   /** The handler whose frames gRPC is reading on this thread. */
@@ -77,8 +80,8 @@ final class DirectStreams extends ChannelDuplexHandler {
   }
 
   /**
-   * Makes the calls of these methods direct. gRPC calls the factory while it reads a call's
-   * headers.
+   * Returns a factory that gives each call of these methods a {@link DirectStream}. gRPC invokes
+   * the factory while it reads a call's headers.
    */
   static ServerStreamTracer.Factory tracers(Set<String> methods) {
     return new ServerStreamTracer.Factory() {

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The response side of a stream that its service, its client or a server shutdown can end, each
- * from a different thread. Only the first of these takes effect. Later responses and attempts to
- * end the call are dropped, since gRPC would throw for them.
+ * from a different thread. Only the first attempt to end it takes effect. Later responses and
+ * attempts to end the call are dropped, since gRPC would throw for them.
  *
  * <p>Writes to the call are guarded by {@code this}; nothing blocks under the lock.
  */

@@ -16,8 +16,9 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Applies a call's {@link CallMemory} between gRPC and the service. While the request quota is
- * exhausted, it rejects all new calls except peer streams.
+ * Enforces the memory reservations in a call's {@link CallMemory}, between gRPC and the service.
+ * While the request quota is exhausted, it rejects all new calls except streams from other cluster
+ * nodes.
  */
 record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
   @Override
@@ -45,8 +46,9 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
   }
 
   /**
-   * Makes room for each response before it is serialized. An evicted call sends nothing more, so
-   * its client gets an error after an unbroken prefix of the responses. Guarded by {@code this}.
+   * Reserves network buffers for each response before it is serialized. A call that is evicted for
+   * lack of buffers sends nothing more, so its client gets an error after an unbroken prefix of the
+   * responses. Guarded by {@code this}.
    */
   private static final class ReservingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final BufferAccount buffers;
@@ -96,7 +98,7 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
     }
   }
 
-  /** Hides a refused message, and all later ones, from the service. */
+  /** Hides a rejected message, and all later messages, from the service. */
   private static final class RequestListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ReservingCall<Q, ?> call;
     private final CallMemory memory;

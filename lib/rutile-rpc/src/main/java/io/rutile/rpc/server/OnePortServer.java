@@ -231,8 +231,9 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     /**
-     * Limits what an event loop reads from one connection before it serves the others; by default a
-     * megabyte. Ignored by a server with {@linkplain #direct direct} methods.
+     * Limits the bytes that an event loop reads from one connection before it serves other
+     * connections; by default a megabyte. Ignored by a server with {@linkplain #direct direct}
+     * methods.
      */
     public Builder maxReadBytes(int bytes) {
       this.maxReadBytes = bytes;

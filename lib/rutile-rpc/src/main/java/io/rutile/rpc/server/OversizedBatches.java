@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * arrive. gRPC would end the stream instead, which clients treat as a network error: they resend
  * the request for minutes, and each time lose all other requests on the stream.
  *
- * <p>gRPC gets a small substitute message with the same IDs and a {@link Stub} for each request,
- * and the service rejects those individually. The substitute is a valid message, so it can be
- * forwarded. Compressed messages pass unchanged.
+ * <p>gRPC gets a small substitute message with the same request IDs and a {@link Stub} for each
+ * request, and the service rejects those requests individually. The substitute is a valid message,
+ * so it can be forwarded. Compressed messages pass unchanged.
  *
  * <p><b>Flow control.</b> gRPC returns the substitute's bytes to the client's window, so this class
  * withholds the same number of discarded bytes from its own window updates.
  *
- * <p>Owned by: the connection's event loop.
+ * <p>Owned by the connection's event loop.
  */
 public final class OversizedBatches {
   static final String PATH = "/tikvpb.Tikv/BatchCommands";

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * preface, otherwise HTTP/1.1. With TLS it installs the TLS handler and inspects the decrypted
  * bytes.
  *
- * <p>gRPC fires its negotiation event before any byte arrives. The event is held until the protocol
- * is known, then passed to gRPC's own handler, which would close the connection without it. A peer
- * that sends nothing is disconnected after {@link #FIRST_BYTES_TIMEOUT_SECONDS}.
+ * <p>gRPC fires its negotiation event before any byte arrives. The event is deferred until the
+ * protocol is known, then passed to gRPC's own handler, which would close the connection without
+ * it. A client that sends nothing is disconnected after {@link #FIRST_BYTES_TIMEOUT_SECONDS}.
  *
- * <p>Owned by: the connection's event loop.
+ * <p>Owned by the connection's event loop.
  */
 final class ProtocolSniffer extends ByteToMessageDecoder {
   static final int FIRST_BYTES_TIMEOUT_SECONDS = 30;

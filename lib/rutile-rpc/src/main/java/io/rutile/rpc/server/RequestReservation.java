@@ -6,9 +6,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory reserved for a call's single request message. It counts against the quota while it has
- * a holder. The call holds it until it ends. A handler that queues the request must hold it too,
- * because a cancelled call ends at once while its request stays in the queue. Thread-safe.
+ * The memory reserved for the request message of a call that sends only one. The reservation is
+ * reference-counted, and counts against the quota while it has any references. The call keeps a
+ * reference until it ends. A handler that queues the request must {@link #retain} it too, because a
+ * cancelled call ends at once while its request stays in the queue. Thread-safe.
  */
 public final class RequestReservation {
   static final Context.Key<RequestReservation> KEY = Context.key("rutile-request-reservation");
@@ -16,7 +17,7 @@ public final class RequestReservation {
 
   private final MemoryQuota quota;
 
-  /** The number of holders times {@link #HOLDER}, plus the reserved bytes. */
+  /** The reference count times {@link #HOLDER}, plus the reserved bytes. */
   private final AtomicLong state = new AtomicLong(HOLDER);
 
   RequestReservation(MemoryQuota quota) {
@@ -62,7 +63,9 @@ public final class RequestReservation {
     }
   }
 
-  /** Adds a holder, which must {@link #release} once. The call may have ended already. */
+  /**
+   * Adds a reference, which the caller must {@link #release} once. The call may have ended already.
+   */
   public void retain() {
     long before = state.getAndAdd(HOLDER);
     if (before < HOLDER) {

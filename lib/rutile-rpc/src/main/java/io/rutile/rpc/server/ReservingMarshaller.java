@@ -15,10 +15,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reserves the {@link DecodedSize} of a request before decoding it. If that fails the request is
- * left empty, and {@link MemoryQuotaInterceptor} ends the call.
+ * Reserves memory for a request's estimated {@link DecodedSize} before decoding it. If the
+ * reservation fails, the marshaller returns an empty message, and {@link MemoryQuotaInterceptor}
+ * ends the call.
  *
- * @param streamed whether the call has many requests, of which only large ones are reserved
+ * @param streamed whether the call is a stream of requests, in which case memory is reserved only
+ *     for large requests
  */
 record ReservingMarshaller<Q>(PrototypeMarshaller<Q> delegate, boolean streamed)
     implements PrototypeMarshaller<Q> {

@@ -12,9 +12,9 @@ import io.rutile.base.memory.MemoryQuota;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses a large unary response before it is serialized, unless it fits into the server's quota.
- * This suits services that answer from memory: their responses reference existing data, so they
- * allocate little until they are serialized.
+ * Rejects a large unary response before it is serialized, unless it fits into the server's memory
+ * quota. This suits services that respond from in-memory state: their responses reference existing
+ * data, so they allocate little until they are serialized.
  *
  * <p>Large responses may fill only three quarters of the quota, which leaves room for small calls.
  * Thread-safe.
@@ -45,7 +45,7 @@ public final class ResponseLimit implements ServerInterceptor {
   private synchronized @Nullable Status sendIfItFits(int bytes, Runnable send) {
     long limit = quota.limitBytes() / 4 * 3;
     String response = "the request was executed, but its response of " + bytes + " bytes ";
-    if (bytes > limit) { // permanent, so not a status that clients retry
+    if (bytes > limit) { // The failure is permanent, so use a status that clients do not retry.
       return Status.INVALID_ARGUMENT.withDescription(
           response
               + "exceeds the limit of "

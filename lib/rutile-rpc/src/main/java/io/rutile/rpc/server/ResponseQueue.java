@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * to a limit in bytes, until the transport has room. On overflow the stream ends with an error, but
  * no earlier response is skipped, so the client can resume without a gap.
  *
- * <p>All streams of the process share two more limits: one for queued responses, and one for those
- * that the transport has serialized but not sent. A stream that keeps up with small responses needs
- * neither, so stalled clients do not affect it.
+ * <p>All streams of the process share two more limits: one for queued responses, and one for
+ * responses that the transport has serialized but not sent. Neither limit applies to a stream whose
+ * responses are small and whose client keeps up, so stalled clients do not affect such a stream.
  *
  * <p>Guarded by {@code this}; nothing blocks under the lock.
  */
 public final class ResponseQueue<R extends MessageLite> {
   static final long MAX_BYTES = 8 << 20;
 
-  /** The objects of a queued response, beyond its serialized size. */
+  /** The heap overhead of a queued response, beyond its serialized size. */
   private static final int OVERHEAD_BYTES = 256;
 
   /** The bytes that a stream may hold even when a shared limit is reached. */
@@ -85,7 +85,7 @@ public final class ResponseQueue<R extends MessageLite> {
     unsentBytes = 0;
   }
 
-  /** Queues a response; false if the stream is ending and takes no more. */
+  /** Queues a response. Returns false if the stream is ending and accepts no more responses. */
   public synchronized boolean offer(R response) {
     boolean mustQueue = !queue.isEmpty() || !out.isReady();
     boolean noRoom = mustQueue && QUEUED.isExhausted() && bytes + weight(response) > RESERVED_BYTES;

@@ -13,11 +13,11 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Limits how many {@link ChunkStream}s are open. A paused stream still buffers its flow-control
- * window in direct memory, and its consumer may hold native SST writers. The request quota, which
- * is a share of the heap, covers neither.
+ * window in direct memory, and its consumer may hold native SST writers. The request quota covers
+ * neither, because it only limits heap memory.
  *
  * <p>Some versions of TiDB and Lightning abandon streams without cancelling them, so a new stream
- * may take the place of one that has long been idle. Thread-safe.
+ * may evict a stream that has long been idle. Thread-safe.
  */
 public final class StreamLimit {
   /**
@@ -29,7 +29,10 @@ public final class StreamLimit {
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
   interface Holder {
-    /** Ends the stream and releases its slot if it has waited that long for its client. */
+    /**
+     * Ends the stream and releases its slot if it has waited at least {@code idleNanos} for its
+     * client.
+     */
     void evictIfIdle(long idleNanos);
   }
 
@@ -65,7 +68,10 @@ public final class StreamLimit {
     return true;
   }
 
-  /** Reserves more native memory for a stream's consumer. A single stream is never refused. */
+  /**
+   * Reserves more native memory for a stream's consumer. Always succeeds if no other stream has
+   * reserved any.
+   */
   boolean tryRetain(long heldBytes, long moreBytes) {
     return evictUntil(() -> retained.tryGrow(heldBytes, moreBytes));
   }

@@ -11,9 +11,9 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * Measures how well a range of an SST file compresses, from a few blocks at its start, middle and
- * end. The sizes of blocks on disk come from the thread's read counters, so a virtual thread gets
- * no samples. Owned by one thread.
+ * Measures how well a range of an SST file compresses, by sampling a few blocks at its start,
+ * middle and end. The sizes of blocks on disk come from RocksDB's thread-local perf counters, so no
+ * samples can be taken on a virtual thread. Owned by one thread.
  */
 final class BlockSamples {
   private static final int BLOCKS_PER_SAMPLE = 2;

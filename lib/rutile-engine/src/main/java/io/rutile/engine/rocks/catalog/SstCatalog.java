@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Files are immutable, so each property is read once and cached.
  *
- * <p>Thread-safe; called within the engine's gate.
+ * <p>Thread-safe; the caller must keep the engine open.
  */
 public final class SstCatalog {
   private static final Logger LOG = LoggerFactory.getLogger(SstCatalog.class);
@@ -55,7 +55,7 @@ public final class SstCatalog {
   /**
    * The newest timestamp that was seen in a file.
    *
-   * @param complete whether all keys were read; otherwise the file may have newer ones
+   * @param complete whether all keys were read; otherwise the file may have newer timestamps
    */
   public record NewestTimestamp(long timestamp, boolean complete) {
     public boolean isAfter(long other) {
@@ -154,7 +154,7 @@ public final class SstCatalog {
       return fileSummary;
     }
     byte[] upper = Bytes.smallerEnd(end, Bytes.next(file.largest()));
-    // Clamp the file's mean ratio to the range of the samples.
+    // Clamp the file's mean compression ratio between the lowest and the highest sampled ratio.
     List<SstSummary> samples = new ArrayList<>(sample(file, start, upper));
     samples.sort(Comparator.comparingDouble(SstSummary::compressionRatio));
     if (samples.isEmpty()) {

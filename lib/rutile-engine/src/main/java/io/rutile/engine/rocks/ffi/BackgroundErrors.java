@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Clears two errors after which RocksDB would refuse all writes until it is reopened. Only a
- * listener of the C API can do that.
+ * Clears two background errors after which RocksDB would refuse all writes until it is reopened.
+ * Only an event listener registered through the C API can do that. The errors are:
  *
  * <ul>
  *   <li>A compaction hit a corrupt file. It has changed nothing, and RocksDB retries it every
@@ -26,9 +26,10 @@ import org.slf4j.LoggerFactory;
  *       recovers from that error if the cause was a full disk.
  * </ul>
  *
- * <p>The upcall attaches RocksDB's thread to the JVM, which would hang the process at exit (see
- * {@link NativeCompactionFilters}). So a second listener is installed, whose callback is the JVM's
- * {@code DetachCurrentThread}. That function does nothing on a thread that has Java frames.
+ * <p>The listener's upcall attaches RocksDB's thread to the JVM, which would hang the process at
+ * exit (see {@link NativeCompactionFilters}). So a second listener is installed, whose callback is
+ * the JVM's {@code DetachCurrentThread}. That function does nothing on a thread that has Java
+ * frames.
  *
  * <p>The second listener also runs after each flush. Encryption leaves the flush thread attached,
  * and the JNI local references that RocksJava creates for its events are freed only when the thread
@@ -47,7 +48,10 @@ public final class BackgroundErrors {
   /** {@code kWriteCallback}, which RocksDB gives for errors of the WAL. */
   private static final int WAL = 2;
 
-  /** A listener is its state, its destructor and ten callbacks, none of which may be null. */
+  /**
+   * A listener is created from a state pointer, a destructor and ten callbacks, none of which may
+   * be null.
+   */
   private static final int LISTENER_ARGUMENTS = 12;
 
   private static final int FLUSH_COMPLETED_CALLBACK = 3;

@@ -13,8 +13,9 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 
 /**
- * A {@linkplain CacheOnlyReads cache-only} point lookup through the C API. The Java API reports a
- * cache miss with a C++ exception and a Java one, which cost many times more than the lookup.
+ * A {@linkplain CacheOnlyReads cache-only} point lookup through RocksDB's C API. The Java API
+ * reports a cache miss by throwing first a C++ and then a Java exception, which costs many times
+ * more than the lookup.
  */
 public final class CachedLookup {
   private static final MethodHandle GET =

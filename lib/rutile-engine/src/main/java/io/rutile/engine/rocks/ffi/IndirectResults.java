@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Calls to and from C++ functions that return a {@code Status} or a {@code shared_ptr}. These have
- * destructors, so the caller passes the address of the result: as a hidden first argument on
- * x86-64, and in register x8 on arm64. Java's linker knows only C, where a struct of their 16 bytes
- * is returned in registers.
+ * Supports calls to and from C++ functions that return a {@code Status} or a {@code shared_ptr}.
+ * These types have destructors, so the caller passes the address of the result: as a hidden first
+ * argument on x86-64, and in register x8 on arm64. Java's linker follows only the C ABI, which
+ * would return such a 16-byte struct in registers.
  */
 final class IndirectResults {
   /**

@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs compaction filters written in Java. RocksDB's Java API only accepts filters written in C++,
- * but its library also exports the C API, which takes function pointers. Those are upcalls here.
+ * but its library also exports the C API, which takes function pointers. This class passes it
+ * upcall stubs.
  *
  * <p>The C API passes a state pointer to a factory's functions. Here it is the factory's index in a
  * table, so one set of upcall stubs serves all engines, and no native object refers to a Java
@@ -36,8 +37,11 @@ import org.slf4j.LoggerFactory;
  * an exit handler, when the JVM blocks all callers, so the process would hang. A thread is
  * therefore attached for only one compaction: the filter's destructor is the JVM's own {@code
  * DetachCurrentThread}, and its state pointer is the JVM, which that function takes as its
- * argument. As a result, the current run is kept in a thread-local, every compaction gets a filter
- * even if it drops nothing, and the end of a run is detected by joining the Java thread.
+ * argument.
+ *
+ * <p>This has three consequences. The state of a compaction, its {@link CompactionFilter.Run}, is
+ * kept in a thread-local. Every compaction gets a filter, even if it drops nothing. The end of a
+ * compaction is detected by joining its Java thread.
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */

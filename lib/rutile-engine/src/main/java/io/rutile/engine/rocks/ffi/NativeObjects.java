@@ -6,7 +6,7 @@ import java.util.List;
 public final class NativeObjects {
   private NativeObjects() {}
 
-  /** Closes them in the order given. */
+  /** Closes the objects in the order given. */
   public static void closeAll(List<? extends AutoCloseable> objects) {
     for (AutoCloseable object : objects) {
       try {

@@ -50,7 +50,7 @@ public final class PerfContext {
     return metric(CONTEXT.get(), DELETIONS_SKIPPED);
   }
 
-  /** This thread's totals; none on a virtual thread. */
+  /** Returns the calling thread's counters, or all zeros on a virtual thread. */
   public static ReadCounters readCounters() {
     if (Thread.currentThread().isVirtual()) {
       return ReadCounters.NONE;

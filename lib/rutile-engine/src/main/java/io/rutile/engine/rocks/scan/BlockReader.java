@@ -31,14 +31,15 @@ import org.rocksdb.Snapshot;
 /**
  * Starts scans that bypass RocksDB's iterator and read the cached blocks of a database directly.
  *
- * <p>A scan combines the memtables at one point in time with the files at a later one. Data that
- * was flushed or compacted in between is seen twice, but never missed. The scan holds a snapshot,
- * so compactions keep everything visible to it, except the versions that GC drops.
+ * <p>A scan merges sorted runs: the memtables as of one point in time, and the SST files as listed
+ * later. Data that was flushed or compacted in between is seen twice, but never missed. The scan
+ * holds a snapshot, so compactions keep everything visible to it, except the versions that GC
+ * drops.
  *
- * <p>Tombstones need special handling: an iterator skips them, so the merge cannot see that they
- * delete keys in another run. Point tombstones are detected by {@link SkippedDeletions}, range
- * tombstones by {@link RangeTombstones} and {@link SstFile}. No scan starts until {@link SelfCheck}
- * has passed.
+ * <p>Tombstones need special handling: the iterator of one run skips them, so the merge cannot see
+ * that they delete keys in another run. Point tombstones are detected by {@link SkippedDeletions},
+ * range tombstones by {@link RangeTombstones} and {@link SstFile}. No scan starts until {@link
+ * SelfCheck} has passed.
  *
  * <p>Thread-safe.
  */
@@ -126,7 +127,8 @@ public final class BlockReader implements AutoCloseable {
   }
 
   /**
-   * A cursor that switches from the iterator to the blocks when the scan is long enough.
+   * Returns a cursor that switches from RocksDB's iterator to reading blocks directly when the scan
+   * is long enough.
    *
    * @param iterator an iterator over the same column family, range and snapshot; the cursor closes
    *     it
@@ -178,11 +180,11 @@ public final class BlockReader implements AutoCloseable {
 
   /**
    * Starts a scan of [lower, upper), or returns null if RocksDB's iterator must be used. The caller
-   * holds the snapshot.
+   * must keep the snapshot open.
    *
    * @param upper the exclusive upper bound; empty for none
-   * @param maxSkipped the maximum number of consecutive hidden entries to skip before falling back
-   *     to RocksDB's iterator
+   * @param maxSkipped the maximum number of consecutive deleted or overwritten entries to skip
+   *     before falling back to RocksDB's iterator
    */
   @Nullable MergingIterator scan(
       Cf cf,

@@ -1,7 +1,8 @@
 package io.rutile.engine.rocks.scan;
 
 /**
- * The scan must continue with RocksDB's iterator. An ordinary outcome, so it has no stack trace.
+ * Thrown when a {@link BlockReader} scan meets data that it does not support, and must continue
+ * with RocksDB's iterator. This is an ordinary outcome, so it has no stack trace.
  */
 final class FallbackException extends RuntimeException {
   FallbackException(String reason) {

@@ -38,7 +38,7 @@ final class FileTimestamps {
     if (newest == null || !(newest.complete() || newest.isAfter(afterTs))) {
       newest = read(name, afterTs);
       if (newest.equals(UNKNOWN) && files.isIngesting()) {
-        return true; // The file may be readable after the ingest.
+        return true; // Do not cache the result: the file may be readable after the ingest.
       }
       catalog.setNewestTimestamp(name, newest);
     }

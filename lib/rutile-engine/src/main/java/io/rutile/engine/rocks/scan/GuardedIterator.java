@@ -4,11 +4,11 @@ import io.rutile.engine.handle.UseGate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 
-/** A RocksDB iterator that is not freed while a thread is inside its gate. */
+/** A RocksDB iterator that is not freed while any thread has entered its {@link UseGate}. */
 public interface GuardedIterator extends AutoCloseable {
   UseGate gate();
 
-  /** The native iterator, for use inside the gate. */
+  /** Returns the native iterator, which may be used only after entering {@link #gate}. */
   AbstractRocksIterator<?> handle();
 
   /** Attaches an object to be freed with this one, replacing the previous attachment. */

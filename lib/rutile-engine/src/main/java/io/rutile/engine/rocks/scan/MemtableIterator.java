@@ -8,8 +8,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * A snapshot's view of the memtables, through a RocksDB iterator restricted to them. That iterator
- * hides tombstones, so skipping one makes the scan fall back.
+ * A snapshot's view of the memtables, read through a RocksDB iterator that is restricted to them.
+ * That iterator hides tombstones, which may delete keys in SST files. So when it skips a tombstone,
+ * the scan falls back to RocksDB's ordinary iterator.
  */
 final class MemtableIterator extends SortedRun {
   private final RocksIterator iterator;

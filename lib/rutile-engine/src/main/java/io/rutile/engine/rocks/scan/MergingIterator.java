@@ -10,12 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges sorted runs by key, up to a bound. For equal keys, the newest run wins.
+ * Merges sorted runs (the memtables, or the SST files of one level) by key, up to a bound. For
+ * equal keys, the newest run wins.
  *
- * <p>Nearly all entries come from one run, that of the lowest level. So the other runs are
- * consulted only when the current one reaches the smallest of their keys, the <em>fence</em>. Even
- * the fence rarely needs a comparison, since the run reports each key's common prefix length with
- * the previous one.
+ * <p>Nearly all entries come from the run of the bottommost level. So the other runs are consulted
+ * only when the current run reaches the smallest of their keys, the <em>fence</em>. Most keys need
+ * not even be compared with the fence, since the run reports the length of the prefix that each key
+ * shares with the previous key.
  *
  * <p>Owned by one cursor.
  */
@@ -71,7 +72,7 @@ final class MergingIterator implements AutoCloseable {
   }
 
   /**
-   * Moves to the next entry, or to the first.
+   * Moves to the next entry, or to the first entry on the first call.
    *
    * @throws FallbackException if RocksDB's iterator must continue from {@link #resumeKey()}
    */

@@ -27,9 +27,9 @@ final class NativeCursor extends InPlaceCursor {
      * Starts a block scan of the cursor's range at {@code from}, or returns null if that is
      * impossible.
      *
-     * @param maxSkipped the maximum number of consecutive hidden entries to skip. Such entries may
-     *     lie far beyond the rows that the caller needs, so the limit grows only with the work
-     *     done.
+     * @param maxSkipped the maximum number of consecutive deleted or overwritten entries to skip.
+     *     Such entries may lie far beyond the rows that the caller needs, so the limit grows only
+     *     with the work done.
      */
     @Nullable MergingIterator scan(byte[] from, int maxSkipped);
   }
@@ -212,7 +212,8 @@ final class NativeCursor extends InPlaceCursor {
       endBlockScan();
       iterator.seek(key);
       if (!afterMove()) {
-        return seekToLast(); // Only the newer files had the key.
+        return seekToLast(); // The block scan found the key in a file that is newer than the
+                             // iterator.
       }
     }
     IteratorCalls.prev(iteratorAddress);

@@ -18,10 +18,10 @@ import org.rocksdb.RocksDBException;
  * ways:
  *
  * <ul>
- *   <li>By a write. Each is recorded here before it is written, and is followed in its batch by a
- *       point tombstone, which RocksDB counts per memtable. When the counts of both the active and
- *       the immutable memtables are zero, every recorded tombstone that was already written is in a
- *       file.
+ *   <li>By a write. Each range tombstone is recorded here before it is written, and is followed in
+ *       its batch by a point tombstone, which RocksDB counts per memtable. When the counts of both
+ *       the active and the immutable memtables are zero, every recorded tombstone that was already
+ *       written is in an SST file.
  *   <li>By WAL replay, which {@link ReplayedMemtable} tracks.
  * </ul>
  *

@@ -6,12 +6,14 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Tracks whether a column family still has a memtable that was filled before the block reader
- * existed. RocksDB normally flushes what it replays from the WAL, but not on a full disk. Nothing
- * reveals the range tombstones in such a memtable, so any key may be covered until it is flushed.
+ * Tracks whether a column family still has a memtable that was filled by WAL replay, before the
+ * {@link BlockReader} was created. RocksDB normally flushes what it replays, but not on a full
+ * disk. The range tombstones in such a memtable cannot be detected, so any key may be covered by
+ * one until the memtable is flushed.
  *
- * <p>The entry count of the active memtable falls only when a new one replaces it. Once that was
- * seen and no immutable memtable is left, the replayed entries are in SST files. Thread-safe.
+ * <p>The active memtable's entry count drops only when a new memtable replaces it. Once the count
+ * has dropped and no immutable memtable is left, the replayed entries are in SST files.
+ * Thread-safe.
  */
 final class ReplayedMemtable {
   private final RocksDB database;

@@ -32,12 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the loaded RocksDB library behaves as the block reader assumes: it must be the
+ * Checks that the loaded RocksDB library behaves as {@link BlockReader} assumes: it must be the
  * audited version, and on a small in-memory database the reader must return what RocksDB's iterator
  * returns.
  *
- * <p>It runs once per process, on a thread of its own so that start-up does not wait for it; the
- * first long scan does. If it fails, all scans use the iterator.
+ * <p>The check runs once per process, on its own thread so that it does not delay startup. The
+ * first long scan waits for the result. If the check fails, all scans use RocksDB's iterator.
  */
 final class SelfCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SelfCheck.class);
@@ -143,7 +143,7 @@ final class SelfCheck {
 
   private void putEvery(int step) throws RocksDBException {
     for (int i = 0; i < KEYS; i += step) {
-      // Only the oldest file has several blocks, so that no tombstone is the first entry of one.
+      // Only the oldest file has several blocks, so that no block starts with a tombstone.
       byte[] value = new byte[step == 1 ? VALUE_BYTES[i % VALUE_BYTES.length] : step];
       Arrays.fill(value, (byte) (i + step));
       database.put(key(i), value);

@@ -23,7 +23,10 @@ abstract class SortedRun implements AutoCloseable {
   /** Whether the entry is a deletion, which hides the key's entries in older runs. */
   boolean deleted;
 
-  /** Whether the entry has been returned or skipped, so that a fallback resumes after it. */
+  /**
+   * Whether the entry has been returned or skipped, so that a fallback to RocksDB's iterator
+   * resumes after it.
+   */
   boolean consumed;
 
   /**

@@ -25,11 +25,11 @@ import org.rocksdb.SstFileReaderIterator;
  *
  * <p>where the three lengths are varints. The key ends with an 8-byte trailer that holds its
  * sequence number and type. A block's last entry is followed by the restart array, which begins
- * with four zero bytes, as no entry does.
+ * with four zero bytes. No entry begins that way, so this identifies the end of the block.
  *
- * <p>The scan falls back on an entry that is neither a put nor a deletion, or is newer than the
- * snapshot. It also falls back on a deletion at the start of a block: the file's iterator skips
- * that without reporting its key, so what it hides in another file would reappear.
+ * <p>The scan falls back to RocksDB's iterator on an entry that is neither a put nor a deletion, or
+ * is newer than the snapshot. It also falls back on a deletion at the start of a block: the file's
+ * iterator skips it without reporting its key, so the deleted entry in another file would reappear.
  */
 final class SstBlockIterator extends SortedRun {
   private static final int DELETION = 0;
@@ -285,7 +285,10 @@ final class SstBlockIterator extends SortedRun {
     return file != null && file.isIngested() ? 0 : trailer >>> Byte.SIZE;
   }
 
-  /** Seeks to the current key's successor, which is the key with a zero byte appended. */
+  /**
+   * Moves to the next block by seeking to the current key's successor, which is the key with a zero
+   * byte appended.
+   */
   private boolean nextBlock() {
     OffHeap.putByte(keyAddress + keyLength, (byte) 0);
     long deletions = deletions();

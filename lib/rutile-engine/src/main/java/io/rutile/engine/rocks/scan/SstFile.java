@@ -84,7 +84,9 @@ final class SstFile {
     }
   }
 
-  /** Entries of an ingested file do not carry their sequence numbers. */
+  /**
+   * Whether the file was ingested, in which case its entries do not carry their sequence numbers.
+   */
   boolean isIngested() {
     return ingested;
   }

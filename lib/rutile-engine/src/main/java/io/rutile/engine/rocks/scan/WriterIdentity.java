@@ -43,7 +43,7 @@ final class WriterIdentity {
     }
   }
 
-  /** The entries of the uncompressed block at a handle, which is an offset and a size. */
+  /** Reads the entries of an uncompressed block. A block handle is an offset followed by a size. */
   private static Map<String, byte[]> block(DataFiles files, Path file, ByteReader handle)
       throws IOException {
     byte[] bytes = read(files, file, handle.readVarint(), handle.readVarint());
