@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 
 /**
- * Finds the ranges whose disk space is held by deleted data, without scanning the data. RocksDB
+ * Finds the ranges whose disk space is taken up by deleted data, without scanning the data. RocksDB
  * compacts by level size, so tombstones in a range that gets no more writes might never be
  * compacted with the keys that they delete.
  *
  * <p>Range deletions, such as those of removed replicas, are recorded as they are written. Point
  * tombstones are found in the SST files' metadata, so they are also known after a restart.
  *
- * <p>Called within the engine's gate, by any thread.
+ * <p>Thread-safe; the caller must keep the engine open.
  */
 final class DeletedSpace {
   /** A range is worth compacting when this fraction of its entries is deleted. */
@@ -40,8 +40,8 @@ final class DeletedSpace {
   private static final long MIN_TOMBSTONES = 10_000;
 
   /**
-   * The number of files that a pass evaluates in each CF. Those with the most tombstones are
-   * chosen.
+   * The maximum number of files that one pass over the SST files evaluates in each CF. Those with
+   * the most tombstones are chosen.
    */
   private static final int MAX_CANDIDATES = 256;
 
@@ -112,7 +112,8 @@ final class DeletedSpace {
           .sorted(Comparator.comparingLong(Candidate::tombstones).reversed())
           .limit(MAX_CANDIDATES)
           .filter(candidate ->
-              candidate.tombstones() >= MIN_DELETED_FRACTION * puts(candidate, upperLevelFiles))
+              candidate.tombstones()
+                  >= MIN_DELETED_FRACTION * minPutsInRange(candidate, upperLevelFiles))
           .forEach(candidate -> estimateGarbage(cf, candidate).ifPresent(found::add));
     }
     found.sort(Comparator.comparingDouble(Garbage::bytes).reversed());
@@ -129,7 +130,7 @@ final class DeletedSpace {
    * already listed. This is a cheap filter before {@link #estimateGarbage}, which lists the whole
    * range under RocksDB's mutex. For an L0 file, that range covers nearly every file.
    */
-  private static long puts(Candidate candidate, List<Candidate> listedFiles) {
+  private static long minPutsInRange(Candidate candidate, List<Candidate> listedFiles) {
     byte[] start = candidate.file().smallest();
     byte[] end = Bytes.next(candidate.file().largest());
     return listedFiles.stream()

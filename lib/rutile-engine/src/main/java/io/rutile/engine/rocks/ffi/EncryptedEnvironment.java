@@ -26,16 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encrypts RocksDB's files. Its encrypted {@code Env} asks a provider for each file's header and
- * cipher stream. Neither the Java API nor the C API exposes it, but the library exports the C++
+ * Encrypts RocksDB's files. RocksDB's encrypted {@code Env} asks a provider for each file's header
+ * and cipher stream. Neither the Java API nor the C API exposes it, but the library exports the C++
  * classes. So this class creates RocksDB's CTR provider, and points it at a copy of its vtable in
  * which upcalls replace the cipher's functions.
  *
- * <p>Vtable slots are found by address. If one is missing, or the {@link Platform} is unknown, the
- * engine fails to open; it never falls back to plaintext.
+ * <p>Vtable slots are found by address. If a slot is missing, or the {@link Platform} is unknown,
+ * the engine fails to open; it never falls back to plaintext.
  *
- * <p>Threads: RocksDB's own, and any that reads. The JVM attaches the former at their first call,
- * and cannot detach them once it is exiting: see {@link ExitHandler}.
+ * <p>The upcalls run on RocksDB's background threads, and on any thread that reads. The JVM
+ * attaches a background thread at its first upcall, and cannot detach it once the JVM is exiting:
+ * see {@link ExitHandler}.
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */
@@ -101,9 +102,9 @@ public final class EncryptedEnvironment {
             STREAM,
             STREAM_FUNCTIONS,
             Map.of(
-                STREAM_FREE, upcall("end", null, 1),
-                STREAM_ENCRYPT, statusUpcall("apply", 5),
-                STREAM_DECRYPT, statusUpcall("apply", 5)));
+                STREAM_FREE, upcall("freeStream", null, 1),
+                STREAM_ENCRYPT, statusUpcall("applyCipher", 5),
+                STREAM_DECRYPT, statusUpcall("applyCipher", 5)));
     try {
       this.environment = createEnvironment();
     } catch (EngineException e) {
@@ -164,10 +165,10 @@ public final class EncryptedEnvironment {
             PROVIDER,
             PROVIDER_FUNCTIONS,
             Map.of(
-                PREPARE, statusUpcall("accept", 3),
-                VALIDATE, statusUpcall("accept", 4),
-                NEW_PREFIX, statusUpcall("begin", 5),
-                NEW_STREAM, statusUpcall("open", 6))));
+                PREPARE, statusUpcall("acceptOptions", 3),
+                VALIDATE, statusUpcall("acceptOptions", 4),
+                NEW_PREFIX, statusUpcall("createHeader", 5),
+                NEW_STREAM, statusUpcall("createStream", 6))));
     long defaults =
         (long) downcall(Symbols.find("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
     return (long)
@@ -178,16 +179,16 @@ public final class EncryptedEnvironment {
   // RocksDB calls the functions below. Those that return a Status take its address first.
 
   /** Replaces the provider's own checks, which would fail because it has no cipher. */
-  private long accept(long status, long provider, long options) {
+  private long acceptOptions(long status, long provider, long options) {
     return runAndSetStatus(status, 0, () -> {});
   }
 
-  private long accept(long status, long provider, long database, long cfOptions) {
+  private long acceptOptions(long status, long provider, long database, long cfOptions) {
     return runAndSetStatus(status, 0, () -> {});
   }
 
   /** Writes a new file's header. */
-  private long begin(long status, long provider, long name, long header, long length) {
+  private long createHeader(long status, long provider, long name, long header, long length) {
     return runAndSetStatus(
         status,
         name,
@@ -202,7 +203,8 @@ public final class EncryptedEnvironment {
   }
 
   /** Creates the cipher stream for a file with this header. */
-  private long open(long status, long provider, long name, long options, long header, long result) {
+  private long createStream(
+      long status, long provider, long name, long options, long header, long result) {
     return runAndSetStatus(
         status,
         name,
@@ -227,7 +229,7 @@ public final class EncryptedEnvironment {
   }
 
   /** Encrypts or decrypts a range of a file in place. */
-  private long apply(long status, long stream, long position, long data, long length) {
+  private long applyCipher(long status, long stream, long position, long data, long length) {
     return runAndSetStatus(
         status,
         0,
@@ -243,7 +245,7 @@ public final class EncryptedEnvironment {
         });
   }
 
-  private void end(long stream) {
+  private void freeStream(long stream) {
     try {
       streams.remove(stream);
       free.invokeExact(stream);
