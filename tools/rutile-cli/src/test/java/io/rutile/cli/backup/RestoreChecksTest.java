@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusException;
 import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.log.GapBoard;
 import io.rutile.backup.log.LogArchive;
@@ -28,13 +29,18 @@ import io.rutile.client.Watch;
 import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.backup.MetaFile;
 import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.importsstpb.ApplyRequest;
+import io.rutile.proto.importsstpb.ImportSSTGrpc;
+import io.rutile.proto.importsstpb.MultiIngestRequest;
+import io.rutile.proto.importsstpb.WriteRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
@@ -429,6 +435,73 @@ class RestoreChecksTest {
     CommandRun restore = run(source, "restore", base, "--log", log, "--to", committed);
     assertThat(read(source, prefix)).as(restore.out()).isEmpty();
     assertFails(restore, "a range deletion", "with --to ");
+  }
+
+  @Test
+  void logRestoreStopsBeforeImportedRowsThatAScanLogged() {
+    Path log = directory.resolve("imported-log");
+    Path base = directory.resolve("imported-base");
+    write(target, "imported1", "old");
+    assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
+    assertThat(tryBackup(target, base, "imported").err()).isEmpty();
+    byte[] locked = Bytes.of("imported2").toByteArray();
+    long lockTs = target.lock(locked, Duration.ofMinutes(1)); // holds the checkpoint back
+    long importTs = withRetries(target.db()::timestamp);
+    long beforeIngest = withRetries(target.db()::timestamp);
+    ingest(target, "imported1", importTs);
+    target.splitAt("imported2");
+    target.rollBack(locked, lockTs);
+    awaitCheckpoint(log, withRetries(target.db()::timestamp));
+    assertThat(run(target, "log-backup", "stop").err()).isEmpty();
+
+    CommandRun restore = run(source, "restore", base, "--log", log, "--to", beforeIngest);
+    assertThat(read(source, "imported")).as(restore.out()).isEmpty();
+    assertFails(restore, "an SST ingest", "with --to " + (importTs - 1));
+    assertRestores(1, run(source, "restore", base, "--log", log, "--to", importTs - 1));
+    assertThat(read(source, "imported")).isEqualTo(Map.of("imported1", "old"));
+  }
+
+  /** Imports one row as Lightning does. */
+  private static void ingest(OneNode cluster, String key, long commitTs) {
+    byte[] encoded = KeyCodec.encode(Bytes.of(key).toByteArray());
+    RegionInfo info =
+        PdClient.await(cluster.pdClient().scanRegions(encoded, new byte[0], 1)).getFirst();
+    Context context =
+        Context.newBuilder()
+            .setRegionId(info.region().getId())
+            .setRegionEpoch(info.region().getRegionEpoch())
+            .setPeer(info.region().getPeers(0))
+            .build();
+    WriteRequest.Builder header = WriteRequest.newBuilder().setContext(context);
+    header
+        .getMetaBuilder()
+        .setUuid(ByteString.copyFrom(new byte[16]))
+        .setRegionId(context.getRegionId())
+        .setRegionEpoch(context.getRegionEpoch())
+        .getRangeBuilder()
+        .setStart(ByteString.copyFrom(encoded))
+        .setEnd(ByteString.copyFrom(encoded));
+    WriteRequest.Builder rows = WriteRequest.newBuilder().setContext(context);
+    rows.getBatchBuilder()
+        .setCommitTs(commitTs)
+        .addPairsBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFromUtf8("imported"));
+    var importer = ImportSSTGrpc.newBlockingV2Stub(cluster.channel());
+    try {
+      var upload = importer.write();
+      upload.write(header.build());
+      upload.write(rows.build());
+      upload.halfClose();
+      MultiIngestRequest request =
+          MultiIngestRequest.newBuilder()
+              .setContext(context)
+              .addAllSsts(upload.read().getMetasList())
+              .build();
+      assertThat(importer.multiIngest(request).hasError()).isFalse();
+    } catch (StatusException | InterruptedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   @Test
