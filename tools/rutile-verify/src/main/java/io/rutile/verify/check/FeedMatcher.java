@@ -35,6 +35,7 @@ public final class FeedMatcher {
   private final LongPredicate mayBeErased;
   private final Map<Lock, Row> prewrites = new LinkedHashMap<>();
   private final List<Row> early = new ArrayList<>();
+  private boolean strict = true;
   private boolean initialized;
   private long resolvedTs;
 
@@ -59,6 +60,14 @@ public final class FeedMatcher {
     this.checkpointTs = checkpointTs;
     this.committed = committed;
     this.violations = violations;
+  }
+
+  /**
+   * Reports only what TiCDC treats as fatal. TiKV may repeat a resolved ts, and may leave a
+   * PREWRITE without its ROLLBACK.
+   */
+  public void tolerateTikv() {
+    strict = false;
   }
 
   public void onRow(Row row) {
@@ -93,7 +102,8 @@ public final class FeedMatcher {
 
   private void requireUnlocked(Row row) {
     for (Row pending : prewrites.values()) {
-      if (initialized
+      if (strict
+          && initialized
           && pending.getKey().equals(row.getKey())
           && pending.getStartTs() != row.getStartTs()
           && !mayBeErased.test(pending.getStartTs())) {
@@ -123,6 +133,9 @@ public final class FeedMatcher {
   }
 
   public void onResolved(long timestamp) {
+    if (!strict && (!initialized || timestamp <= resolvedTs)) {
+      return;
+    }
     if (!initialized) {
       violations.accept("resolved ts " + timestamp + " before INITIALIZED");
     } else if (timestamp <= resolvedTs) {
@@ -140,7 +153,7 @@ public final class FeedMatcher {
   /** Describes the prewrites that are still waiting for a COMMIT or ROLLBACK. */
   public List<String> unmatched() {
     return prewrites.values().stream()
-        .filter(row -> !mayBeErased.test(row.getStartTs()))
+        .filter(row -> strict && !mayBeErased.test(row.getStartTs()))
         .map(FeedMatcher::describe)
         .toList();
   }

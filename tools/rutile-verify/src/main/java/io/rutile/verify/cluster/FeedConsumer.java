@@ -136,6 +136,9 @@ final class FeedConsumer {
             this::onCommitted,
             FeedConsumer::fail,
             cluster.erasedTransactions::contains);
+    if (cluster.coverage != Coverage.ALL) {
+      matcher.tolerateTikv();
+    }
     stream.subscriptions().put(requestId, new Subscription(span.start(), end, matcher));
     stream
         .client()
@@ -176,6 +179,9 @@ final class FeedConsumer {
 
   private void onMessage(StoreStream stream, ChangeDataEvent message) {
     for (Event event : message.getEventsList()) {
+      if (isLate(stream, event.getRequestId())) {
+        continue;
+      }
       Subscription subscription = subscription(stream, event.getRequestId());
       if (event.hasError()) {
         onError(event.getError());
@@ -184,7 +190,7 @@ final class FeedConsumer {
       }
       event.getEntries().getEntriesList().forEach(row -> onRow(subscription.matcher(), row));
     }
-    if (message.hasResolvedTs()) {
+    if (message.hasResolvedTs() && !isLate(stream, message.getResolvedTs().getRequestId())) {
       subscription(stream, message.getResolvedTs().getRequestId())
           .matcher()
           .onResolved(message.getResolvedTs().getTs());
@@ -223,6 +229,11 @@ final class FeedConsumer {
           Optional.of(Latin1.text(row.getOldValue())).filter(old -> !old.isEmpty());
       oldValues.add(new OldValue(delivery, oldValue, world.timestamp()));
     }
+  }
+
+  /** TiKV may send events after a subscription's error, and TiCDC ignores them. */
+  private boolean isLate(StoreStream stream, long requestId) {
+    return cluster.coverage != Coverage.ALL && !stream.subscriptions().containsKey(requestId);
   }
 
   private static Subscription subscription(StoreStream stream, long requestId) {

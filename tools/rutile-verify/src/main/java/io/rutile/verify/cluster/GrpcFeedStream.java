@@ -9,6 +9,7 @@ import io.rutile.cdc.Connection;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataGrpc;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.verify.workload.CdcHeaders;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implements FeedStream {
   private static final int BUFFERED_MESSAGES = 256;
 
-  /** TiKV enables features by the client's version. */
-  private static final String TICDC_VERSION = "8.5.0";
+  private static final Metadata.Key<String> WATCH =
+      Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
 
   private final ClientCall<ChangeDataRequest, ChangeDataEvent> call;
   private final long clusterId;
@@ -33,23 +34,18 @@ final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implemen
 
   static GrpcFeedStream open(Channel store, long clusterId, Connection.Kind kind) {
     GrpcFeedStream stream = new GrpcFeedStream(store, clusterId);
-    Metadata headers = new Metadata();
-    headers.put(header("features"), "stream-multiplexing");
+    Metadata headers = CdcHeaders.multiplexing();
     if (kind == Connection.Kind.WATCH) {
-      headers.put(header("rutile-watch"), "1");
+      headers.put(WATCH, "1");
     }
     stream.call.start(stream, headers);
     stream.call.request(BUFFERED_MESSAGES);
     return stream;
   }
 
-  private static Metadata.Key<String> header(String name) {
-    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
-  }
-
   @Override
   public void onHeaders(Metadata headers) {
-    supportsWatches = headers.containsKey(header("rutile-watch"));
+    supportsWatches = headers.containsKey(WATCH);
   }
 
   @Override
@@ -65,9 +61,7 @@ final class GrpcFeedStream extends ClientCall.Listener<ChangeDataEvent> implemen
   @Override
   public void request(ChangeDataRequest request) {
     if (!ended && (supportsWatches || !request.hasNotifyTxnStatus())) {
-      ChangeDataRequest.Builder complete = request.toBuilder();
-      complete.getHeaderBuilder().setClusterId(clusterId).setTicdcVersion(TICDC_VERSION);
-      call.sendMessage(complete.build());
+      call.sendMessage(request.toBuilder().setHeader(CdcHeaders.of(clusterId)).build());
     }
   }
 

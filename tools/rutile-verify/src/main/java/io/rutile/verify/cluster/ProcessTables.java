@@ -106,6 +106,7 @@ public final class ProcessTables implements AutoCloseable {
       }
     } catch (RuntimeException | AssertionError e) {
       failure.completeExceptionally(e);
+      Thread.interrupted(); // After close(), which must not cut the unwinding short.
       world.abandon();
     }
   }

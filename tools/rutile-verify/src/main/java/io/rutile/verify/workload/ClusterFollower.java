@@ -2,6 +2,7 @@ package io.rutile.verify.workload;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.pd.PdClient;
@@ -47,6 +48,9 @@ public final class ClusterFollower implements AutoCloseable {
       this.start = start;
       this.end = end;
       this.matcher = new FeedMatcher(resolved, ClusterFollower.this::committed, wrong::add);
+      if (besideTikv) {
+        matcher.tolerateTikv();
+      }
     }
   }
 
@@ -93,6 +97,7 @@ public final class ClusterFollower implements AutoCloseable {
   }
 
   private final PdClient pd;
+  private final boolean besideTikv;
   private final Function<String, Channel> channels;
   private final Map<Long, Feed> feeds = new HashMap<>();
   private final List<Span> uncovered = new ArrayList<>();
@@ -104,11 +109,16 @@ public final class ClusterFollower implements AutoCloseable {
 
   /** Starts following from the first change. */
   public ClusterFollower(PdClient pd, ChannelPool channels) {
-    this(pd, channels::channel);
+    this(pd, channels::channel, false);
   }
 
-  /** Starts following, with a custom channel for each advertised address. */
-  public ClusterFollower(PdClient pd, Function<String, Channel> channels) {
+  /**
+   * Starts following, with a custom channel for each advertised address.
+   *
+   * @param besideTikv whether some stores may be TiKV's
+   */
+  public ClusterFollower(PdClient pd, Function<String, Channel> channels, boolean besideTikv) {
+    this.besideTikv = besideTikv;
     this.pd = pd;
     this.channels = channels;
     uncovered.add(new Span(Bytes.EMPTY, Bytes.EMPTY, 0));
@@ -175,7 +185,11 @@ public final class ClusterFollower implements AutoCloseable {
             storeId,
             store -> {
               Feed opened = new Feed();
-              opened.requests = ChangeDataGrpc.newStub(channels.apply(address)).eventFeedV2(opened);
+              opened.requests =
+                  ChangeDataGrpc.newStub(channels.apply(address))
+                      .withInterceptors(
+                          MetadataUtils.newAttachHeadersInterceptor(CdcHeaders.multiplexing()))
+                      .eventFeedV2(opened);
               return opened;
             });
     if (feed.isOver) {
@@ -188,6 +202,7 @@ public final class ClusterFollower implements AutoCloseable {
     Objects.requireNonNull(feed.requests)
         .onNext(
             ChangeDataRequest.newBuilder()
+                .setHeader(CdcHeaders.of(pd.clusterId()))
                 .setRequestId(request)
                 .setRegionId(region.getId())
                 .setRegionEpoch(region.getRegionEpoch())
@@ -206,7 +221,7 @@ public final class ClusterFollower implements AutoCloseable {
   private void take(Feed feed, Event event) {
     Span span = feed.spans.get(event.getRequestId());
     if (span == null) {
-      check(false, "event after an error");
+      check(besideTikv, "event after an error");
       return;
     }
     if (event.hasError()) {

@@ -32,7 +32,8 @@ final class ChangeFeed implements Workload {
     follower =
         new ClusterFollower(
             bed.connections().pd(),
-            address -> bed.cluster().channel(bed.cluster().storeAt(address)));
+            address -> bed.cluster().channel(bed.cluster().storeAt(address)),
+            bed.plan().hasTikv());
   }
 
   void step() {
